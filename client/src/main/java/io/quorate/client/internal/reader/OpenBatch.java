@@ -24,32 +24,47 @@ final class OpenBatch {
     // Positions in a batch: docs/internals/record-batch.md.
     private static final int VERSION_AT = 4;
     private static final int COUNT_OF_VERSION_1_AT = 12;
+    private static final int LAST_DELTA_OF_VERSION_2_AT = 23;
     private static final int COUNT_OF_VERSION_2_AT = 57;
 
     private final ReadBatch source;
     private final RecordBatch batch;
     private final RecordCursor cursor;
-    /** The offset of the record after the cursor. */
-    private long nextOffset;
+    private final long endOffset;
 
-    /** Verifies and unpacks the batch. */
-    OpenBatch(ReadBatch source) throws InvalidBatchException {
+    /**
+     * Verifies and unpacks the batch.
+     *
+     * @param mayHaveHoles false if a batch that leaves out offsets is damaged
+     */
+    OpenBatch(ReadBatch source, boolean mayHaveHoles) throws InvalidBatchException {
         SharedBytes bytes = SharedBytes.of(source.getBatch());
+        long baseOffset = source.getBaseOffset();
         this.source = source;
-        this.batch =
-                RecordBatch.of(bytes.array(), bytes.offset(), source.getBatch().size());
+        this.endOffset = endOf(source);
+        int holes = mayHaveHoles ? (int) Math.max(0, endOffset - baseOffset - recordsFrom(source, baseOffset)) : 0;
+        this.batch = RecordBatch.at(baseOffset, holes, bytes.array(), bytes.offset(), source.getBatch().size());
         this.cursor = batch.cursor();
-        this.nextOffset = source.getBaseOffset();
     }
 
     /** The offset after a batch, according to its unverified header. */
     static long endOf(ReadBatch batch) {
+        return batch.getBaseOffset() + sizeIn(batch, LAST_DELTA_OF_VERSION_2_AT, 1);
+    }
+
+    /** The records from an offset on, according to the unverified header. Holes before the offset make it too few. */
+    static long recordsFrom(ReadBatch batch, long offset) {
+        return Math.max(0, sizeIn(batch, COUNT_OF_VERSION_2_AT, 0) - Math.max(0, offset - batch.getBaseOffset()));
+    }
+
+    /** Version 1 has no holes, so its count stands for both the records and the offsets. */
+    private static long sizeIn(ReadBatch batch, int ofVersion2At, long plus) {
         ByteBuffer bytes = batch.getBatch().asReadOnlyByteBuffer().slice();
         if (bytes.limit() < COUNT_OF_VERSION_2_AT + Integer.BYTES) {
-            return batch.getBaseOffset();
+            return 0;
         }
-        int at = bytes.get(VERSION_AT) == BatchHeader.VERSION_2 ? COUNT_OF_VERSION_2_AT : COUNT_OF_VERSION_1_AT;
-        return batch.getBaseOffset() + Math.max(0, bytes.getInt(at));
+        boolean isVersion2 = bytes.get(VERSION_AT) == BatchHeader.VERSION_2;
+        return Math.max(0, isVersion2 ? bytes.getInt(ofVersion2At) + plus : bytes.getInt(COUNT_OF_VERSION_1_AT));
     }
 
     /** Whether the batch is as its producer sent it. */
@@ -81,24 +96,24 @@ final class OpenBatch {
     }
 
     long endOffset() {
-        return source.getBaseOffset() + batch.header().recordCount();
+        return endOffset;
     }
 
     long unpackedBytes() {
         return batch.uncompressedBytes();
     }
 
-    /** Decodes the record at this offset, which must be higher than that of the last call. */
-    ReceivedRecord recordAt(int partition, long offset) throws InvalidBatchException {
-        for (; nextOffset <= offset; nextOffset++) {
+    /** Decodes the first record at or after this offset, which must be beyond the record of the last call. */
+    ReceivedRecord recordFrom(int partition, long offset) throws InvalidBatchException {
+        do {
             if (!cursor.next()) {
                 throw new InvalidBatchException("the batch ends before offset " + offset);
             }
-        }
+        } while (cursor.offset() < offset);
         List<RecordHeader> headers = cursor.headers();
         return new ReceivedRecord(
                 partition,
-                offset,
+                cursor.offset(),
                 source.getGeneration(),
                 cursor.timestamp(),
                 cursor.hasKey() ? Optional.of(cursor.key()) : Optional.empty(),

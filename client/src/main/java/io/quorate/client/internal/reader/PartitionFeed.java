@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decodes the batches that a {@link ReadPump} fetches, on the caller's thread. It never waits.
  *
- * <p>Invariant: every returned record has the offset {@code position}, which then grows by one. Anything else is an
- * {@link Obstacle}, and never becomes a silent gap.
+ * <p>Invariant: {@code position} passes an offset only with its record, or if the node has said that it has none.
+ * Anything else is an {@link Obstacle}, and never becomes a silent gap.
  */
 public final class PartitionFeed {
     /** Called on the loop. */
@@ -66,6 +66,8 @@ public final class PartitionFeed {
     private @Nullable OpenBatch open;
     private Optional<Obstacle> obstacle = Optional.empty();
     private long position;
+    /** See {@link Item.Chunk}. */
+    private long holesBelow;
     /** Memory that was freed since the pump was last told. Unpacking makes it negative. */
     private long freedBytes;
 
@@ -98,15 +100,16 @@ public final class PartitionFeed {
         List<T> records = new ArrayList<>();
         long bytes = 0;
         while (obstacle.isEmpty() && records.size() < maxRecords && bytes < MAX_DECODED_BYTES) {
-            if (batches.isEmpty() && (!records.isEmpty() || !takeItem())) {
+            ReadBatch batch = batches.peek();
+            if (batch == null) {
+                position = Math.max(position, holesBelow);
+                if (records.isEmpty() && takeItem()) {
+                    continue;
+                }
                 break;
             }
-            ReadBatch batch = batches.peek();
             // Ending between two batches lets other partitions have their turn.
-            if (batch == null
-                    || open == null
-                            && !records.isEmpty()
-                            && OpenBatch.endOf(batch) - position > maxRecords - records.size()) {
+            if (open == null && !records.isEmpty() && OpenBatch.recordsFrom(batch, position) > maxRecords - records.size()) {
                 break;
             }
             bytes += decodeNext(batch, wrapper, records);
@@ -122,6 +125,7 @@ public final class PartitionFeed {
         Item item = queue.poll();
         if (item instanceof Item.Chunk chunk) {
             batches.addAll(chunk.batches());
+            holesBelow = chunk.holesBelow();
         } else if (item instanceof Item.Trouble trouble) {
             obstacle = Optional.of(new Obstacle.Failed(trouble.error()));
         } else if (item instanceof Item.End) {
@@ -132,26 +136,27 @@ public final class PartitionFeed {
 
     /** Adds at most one record, and returns its memory. */
     private <T> long decodeNext(ReadBatch batch, Wrapper<T> wrapper, List<T> records) {
+        position = Math.max(position, Math.min(batch.getBaseOffset(), holesBelow));
         if (batch.getBaseOffset() > position) {
             fail(damage("the next batch starts at offset " + batch.getBaseOffset() + ": records are missing"));
             return 0;
         }
         try {
             if (open == null) {
-                open = new OpenBatch(batch);
+                open = new OpenBatch(batch, holesBelow > 0);
                 freedBytes -= open.unpackedBytes();
             }
             long end = open.endOffset();
             long bytes = 0;
             if (position < end) {
-                ReceivedRecord record = open.recordAt(partition.partition(), position);
+                ReceivedRecord record = open.recordFrom(partition.partition(), position);
                 if (OpenBatch.isLost(record)) {
                     stopAt(new Gap.Lost(partition, position, end));
                     return 0;
                 }
                 records.add(wrapper.wrap(record, batch.getAppendTimeMs()));
                 bytes = OpenBatch.memoryOf(record);
-                position++;
+                position = record.offset() + 1;
             }
             if (position >= end) {
                 dropBatch();

@@ -117,17 +117,22 @@ public final class PartitionReader implements Reader {
         // At least one, so that the highest offset of all meets its refusal.
         long wanted = Math.max(1, Math.min(remainingRecords, untilOffset - position));
         List<ReceivedRecord> records = feed.read(wanted, (record, appendTimeMillis) -> record);
-        if (records.isEmpty()) {
-            feed.obstacle().ifPresent(this::report);
-        } else {
-            remainingRecords -= records.size();
+        if (feed.position() > untilOffset) {
+            // Holes have taken the feed beyond the bound.
+            records.removeIf(record -> record.offset() >= untilOffset);
+        }
+        remainingRecords -= records.size();
+        if (feed.position() != position) {
             advance();
+        }
+        if (records.isEmpty() && !finished) {
+            feed.obstacle().ifPresent(this::report);
         }
         return records;
     }
 
     private void advance() {
-        position = feed.position();
+        position = Math.min(feed.position(), untilOffset);
         if (position >= untilOffset || remainingRecords == 0) {
             finished = true;
             feed.close();

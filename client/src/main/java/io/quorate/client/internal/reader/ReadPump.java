@@ -33,8 +33,11 @@ import java.util.concurrent.Future;
 final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     /** An item of the queue. */
     sealed interface Item {
-        /** @param bytes to be returned with {@link #consumed} */
-        record Chunk(List<ReadBatch> batches, long bytes) implements Item {}
+        /**
+         * @param bytes to be returned with {@link #consumed}
+         * @param holesBelow the node has said that the batches have every record below this offset; else 0
+         */
+        record Chunk(List<ReadBatch> batches, long bytes, long holesBelow) implements Item {}
 
         /** The read is complete. */
         record End() implements Item {}
@@ -236,17 +239,20 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         onSignOfLife();
         List<ReadBatch> batches = response.getBatchesList();
         long bytes = 0;
-        long end = nextOffset;
+        long records = 0;
+        long holesBelow = response.getMayHaveHoles() ? response.getNextOffset() : 0;
+        long end = Math.max(nextOffset, holesBelow);
         for (ReadBatch batch : batches) {
             bytes += batch.getBatch().size();
             // The feed verifies the batch later. Here, a wrong count only leads to a wrong offset for the next request.
             end = Math.max(end, OpenBatch.endOf(batch));
+            records += OpenBatch.recordsFrom(batch, nextOffset);
         }
         if (!prefetch.accepts(bytes)) {
             reopen(from);
             return;
         }
-        long records = end - nextOffset;
+        boolean hasMoved = end > nextOffset;
         nextOffset = end;
         if (!batches.isEmpty()) {
             lastGeneration = batches.get(batches.size() - 1).getGeneration();
@@ -256,9 +262,9 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         remainingRecords = Math.max(0, remainingRecords - records);
         prefetch.received(bytes, response.getHighWatermark() > nextOffset);
         watchNode();
-        if (!batches.isEmpty()) {
+        if (!batches.isEmpty() || hasMoved) {
             cluster.metrics().onRead(topic, partition, (int) records, bytes, Math.max(0, highWatermark - nextOffset));
-            put(new Item.Chunk(batches, bytes));
+            put(new Item.Chunk(batches, bytes, holesBelow));
         }
     }
 

@@ -69,7 +69,7 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         for (StoredBatch batch : slice.batches()) {
             response.addBatches(BatchDecoder.asStored(batch));
         }
-        respond(withMarks(response, slice.marks()), slice.payloadBytes());
+        send(response, slice.marks(), slice.nextOffset(), slice.payloadBytes());
     }
 
     @Override
@@ -93,7 +93,7 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     }
 
     private void send(ReadResponse.Builder response, Marks marks, long nextOffset, long costBytes) {
-        respond(withMarks(plain ? response.setNextOffset(nextOffset) : response, marks), costBytes);
+        respond(withMarks(plain || marks.mayHaveHoles() ? response.setNextOffset(nextOffset) : response, marks), costBytes);
     }
 
     private ReadResponse withMarks(ReadResponse.Builder response, Marks marks) {
