@@ -267,6 +267,34 @@ class ChangedHistoryTest {
     }
 
     @Test
+    @DisplayName("goes on from the first of two breaks, if it is from a history that the log has never had")
+    void twoBreaks() {
+        append(2, "saved");
+        List<SimulatedDisk> backup = backUp();
+        restore(backup);
+        append(3, "between the breaks");
+        List<SimulatedDisk> second = backUp();
+        Offset lostAtSecond = append(2, "lost");
+        cluster.pauseAll(60_000);
+        restore(backup);
+        Offset soonAfterFirst = append(6, "other history");
+        restore(backUp());
+        Offset longAfterFirst = append(1, "other history");
+        restore(backUp());
+        Offset afterBoth = append(1, "other history");
+        cluster.pauseAll(60_000);
+        restore(second);
+        append(5, "new");
+
+        assertEverywhere("HISTORY_CHANGED 2", soonAfterFirst);
+        assertEverywhere("HISTORY_CHANGED 2", longAfterFirst);
+        assertEverywhere("HISTORY_CHANGED 2", afterBoth);
+        assertEverywhere("HISTORY_CHANGED 5", lostAtSecond);
+        assertEquals(2, endOf(longAfterFirst.lastGeneration()).endOffset());
+        assertEquals(5, endOf(lostAtSecond.lastGeneration()).endOffset());
+    }
+
+    @Test
     @DisplayName("is refused as an invalid session if only its token has seen the lost records")
     void session() {
         append(1, "saved");

@@ -100,11 +100,9 @@ final class History {
 
     /** Answers with the offset to go on from, or with nothing if the log has what the reader has seen. */
     void compare(long offset, long generation, Consumer<Result<OptionalLong>> answer) {
-        if (generation > appliedTerm()) {
-            // The reader has followed a history that began at or after this log's newest break.
-            long applied = appliedTerm();
+        if (generation > appliedTerm() || mayBeOfOtherHistory(generation)) {
             log.findEndWhile(
-                    term -> Breaks.lieBetween(term, applied),
+                    this::isBeforeFirstBreak,
                     found -> answer.accept(found.flatMap(end -> changedAt(Math.min(offset, end.offset())))));
             return;
         }
@@ -123,13 +121,32 @@ final class History {
                 })));
     }
 
+    /**
+     * A generation from after a break that this log lacks may be from a history that another disk has begun. Its number
+     * does not tell where that history has left this one, since the number comes from the clock:
+     *
+     * <ol>
+     *   <li>A backup that ends at offset 2 is restored. A reader sees offsets 2 to 7 in generation 130,000,600.
+     *   <li>This log comes from the same backup. It has offsets 2 to 4 in generation 130,000,000, and then a second break.
+     *   <li>The reader must go back to the first break. From the second, it would skip offsets 2 to 4.
+     * </ol>
+     */
+    private boolean mayBeOfOtherHistory(long generation) {
+        return Breaks.lieBetween(0, generation) && log.lacks(generation);
+    }
+
+    /** False for all generations of a log without a break. */
+    private boolean isBeforeFirstBreak(long generation) {
+        return !Breaks.lieBetween(0, generation) && Breaks.lieBetween(generation, appliedTerm());
+    }
+
     private Result<OptionalLong> changedAt(long offset) {
         return new Result.Ok<>(OptionalLong.of(Math.max(offset, log.startOffset())));
     }
 
     void endOf(long generation, Consumer<Result<GenerationEnd>> answer) {
         log.findEndWhile(
-                term -> term <= generation,
+                mayBeOfOtherHistory(generation) ? this::isBeforeFirstBreak : term -> term <= generation,
                 found -> answer.accept(found.flatMap(end ->
                         new Result.Ok<>(new GenerationEnd(Math.min(generation, end.generation()), end.offset())))));
     }

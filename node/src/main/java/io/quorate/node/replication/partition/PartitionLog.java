@@ -356,11 +356,7 @@ public class PartitionLog {
     void findEndWhile(LongPredicate isEarly, Consumer<Result<End>> answer) {
         TermStarts terms = replica.core().terms();
         long applied = replica.appliedIndex();
-        long before = lastTrimmedIndex();
-        long index = applied;
-        while (index > before && !isEarly.test(terms.termAt(index))) {
-            index = Math.max(before, terms.firstIndexOfTermAt(index) - 1);
-        }
+        long index = lastIndexWhile(terms, isEarly);
         long term = terms.termAt(index);
         long next = index + 1;
         OptionalLong inMemory = index == applied
@@ -373,6 +369,22 @@ public class PartitionLog {
         } else {
             offload(store -> new End(term, entry(store, next).baseOffset(), false), answer);
         }
+    }
+
+    /** Whether the applied log has no entry of this generation, although it reaches back before it. */
+    boolean lacks(long generation) {
+        TermStarts terms = replica.core().terms();
+        return terms.termAt(lastIndexWhile(terms, term -> term <= generation)) < generation;
+    }
+
+    /** The last applied entry whose term passes the test; the last trimmed one if there is none. */
+    private long lastIndexWhile(TermStarts terms, LongPredicate isEarly) {
+        long before = lastTrimmedIndex();
+        long index = replica.appliedIndex();
+        while (index > before && !isEarly.test(terms.termAt(index))) {
+            index = Math.max(before, terms.firstIndexOfTermAt(index) - 1);
+        }
+        return index;
     }
 
     /** Finds all breaks that the applied log shows. */
