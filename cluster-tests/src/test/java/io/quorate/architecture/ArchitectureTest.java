@@ -382,11 +382,9 @@ class ArchitectureTest {
                                 .and()
                                 .doNotHaveSimpleName("PartitionLog")
                                 .should()
-                                .accessTargetWhere(describe(
-                                        "reads entries",
-                                        access -> Set.of("RaftCore.tailEntry", "LogStore.read", "LogAccess.offload")
-                                                .contains(access.getTargetOwner().getSimpleName() + "."
-                                                        + access.getName())))));
+                                .accessTargetWhere(describe("reads entries", access -> Set.of(
+                                                "RaftCore.tailEntry", "LogStore.read", "LogAccess.offload")
+                                        .contains(access.getTargetOwner().getSimpleName() + "." + access.getName())))));
     }
 
     @TestFactory

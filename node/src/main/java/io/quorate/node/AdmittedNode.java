@@ -241,6 +241,7 @@ final class AdmittedNode {
         ticked = context.turns().ticked();
         disk = context.disk();
         replicas = host.replicas();
+        replicas.register(seams.partitionLogs());
         scrubber = host.scrubber();
         liveness = new PeerLiveness(
                 contacts.others(), settings.raft().electionTimeoutTicks(), gossip::tellAlive, ticked::silent);

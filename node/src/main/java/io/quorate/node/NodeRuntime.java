@@ -14,6 +14,7 @@ import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.replication.disk.DiskWarnings;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.Prng;
@@ -48,6 +49,7 @@ public final class NodeRuntime {
      * @param prng the source of all randomness in this node
      * @param observer watches the replicas; may be {@link ReplicaObserver#NONE}
      * @param onFatal called at most once, when a bug or a disk failure forces the node to stop
+     * @param partitionLogs creates the logs through which the records of partitions are read
      */
     public record Seams(
             EventLoop loop,
@@ -60,7 +62,24 @@ public final class NodeRuntime {
             Transport transport,
             Prng prng,
             ReplicaObserver observer,
-            Consumer<Throwable> onFatal) {
+            Consumer<Throwable> onFatal,
+            PartitionLog.Maker partitionLogs) {
+        public Seams withPartitionLogs(PartitionLog.Maker logs) {
+            return new Seams(
+                    loop,
+                    disk,
+                    dataDirectory,
+                    flushExecutor,
+                    readExecutor,
+                    backgroundExecutor,
+                    filesExecutor,
+                    transport,
+                    prng,
+                    observer,
+                    onFatal,
+                    logs);
+        }
+
         /** Uses the background executor for the files of all logs. */
         public Seams(
                 EventLoop loop,
@@ -84,7 +103,8 @@ public final class NodeRuntime {
                     transport,
                     prng,
                     observer,
-                    onFatal);
+                    onFatal,
+                    PartitionLog::new);
         }
     }
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.node.api.Slice;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.AppendTrace;
@@ -10,14 +9,13 @@ import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.Clock;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
 import io.quorate.wire.RecordBatch;
-import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 

@@ -137,7 +137,8 @@ final class NodeRun {
                 real.transport(),
                 real.prng(),
                 real.observer(),
-                failure -> unlessKilled(() -> real.onFatal().accept(failure)));
+                failure -> unlessKilled(() -> real.onFatal().accept(failure)),
+                real.partitionLogs());
     }
 
     private Executor killable(Executor thread) {

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.fetch;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.kafka.fetch.FetchedPartition.Failure;
 import io.quorate.kafka.fetch.FetchedPartition.Key;
 import io.quorate.kafka.topics.Brokers;
 import io.quorate.kafka.wire.Batches;
 import io.quorate.node.api.Marks;
-import io.quorate.raft.log.LogEntry;
+import io.quorate.node.api.StoredBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

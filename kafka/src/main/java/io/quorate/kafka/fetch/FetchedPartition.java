@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.fetch;
 
-import io.quorate.node.api.Slice;
-import io.quorate.node.api.StoredBatch;
 import io.quorate.kafka.topics.Brokers;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
@@ -11,6 +9,8 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.stream.Decoder;
 import io.quorate.node.door.stream.PartitionRead;
@@ -456,8 +456,7 @@ final class FetchedPartition {
 
         /** Runs on the decode thread. */
         private Result<Decoder.Decoded> rewrite(Decoder.Job job) {
-            OutgoingBatches.Rewritten done =
-                    OutgoingBatches.toVersion2(job);
+            OutgoingBatches.Rewritten done = OutgoingBatches.toVersion2(job);
             return new Result.Ok<>(new Decoder.Decoded(done.sizeBytes(), done.nextOffset(), present -> {
                 atFault = done.isBeforeFault();
                 onSlice(new Slice(done.batches(), done.nextOffset(), present));

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.fetch;
 
-import io.quorate.node.door.stream.Decoder;
-import io.quorate.node.api.StoredBatch;
 import io.quorate.kafka.topics.Brokers;
 import io.quorate.kafka.wire.Batches;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.door.stream.Decoder;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.BatchHeader;
 import io.quorate.wire.InvalidBatchException;
-import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordCursor;
 import java.nio.ByteBuffer;

@@ -33,7 +33,15 @@ public record Marks(
 
     public Marks withStaleness(OptionalLong millis) {
         return new Marks(
-                lowWatermark, highWatermark, generation, leaderId, groupId, lastGeneration, breakGeneration, mayHaveHoles, millis);
+                lowWatermark,
+                highWatermark,
+                generation,
+                leaderId,
+                groupId,
+                lastGeneration,
+                breakGeneration,
+                mayHaveHoles,
+                millis);
     }
 
     /** Whether the history may have changed since that generation. */

@@ -28,6 +28,7 @@ import io.quorate.node.protocol.rpc.log.LogGrpcService;
 import io.quorate.node.protocol.rpc.security.SecurityGrpcService;
 import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.server.metrics.NodeMetrics;
 import io.quorate.node.server.surroundings.MachineWatch;
@@ -359,7 +360,8 @@ public final class QuorateServer implements AutoCloseable {
                         transport,
                         prng.split(),
                         tracing.map(traces -> traces.beside(observer)).orElse(observer),
-                        this::fail)),
+                        this::fail,
+                        PartitionLog::new)),
                 new SecuritySetup(firstAdministrator, entrances::view).withSecret(random::nextBytes));
         entrances.start(runtime.warnings());
         inspection.attachTo(runtime);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
-import io.quorate.node.api.StoredBatch;
-import io.quorate.node.api.Slice;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Actions;

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.LostStateException;
 import io.quorate.logstore.StorageException;
@@ -21,6 +20,7 @@ import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.seam.PeerMessage;

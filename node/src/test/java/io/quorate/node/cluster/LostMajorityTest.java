@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.internal.v1.StoredLife;
 import io.quorate.logstore.DirectoryInspection;
 import io.quorate.logstore.LogInspection;
@@ -19,6 +18,7 @@ import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.VirtualCluster.Append;
 import io.quorate.node.cluster.admission.LifeFile;

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.sim.SimulatedDisk.Operation;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
@@ -21,6 +20,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.raft.log.Payload;
 import java.nio.file.Path;
@@ -140,7 +140,8 @@ class ReadTest {
 
         assertEquals(List.of(first, second), read.batches());
         assertEquals(
-                List.of(0L, 1L), read.entries.stream().map(StoredBatch::baseOffset).toList());
+                List.of(0L, 1L),
+                read.entries.stream().map(StoredBatch::baseOffset).toList());
         assertFalse(read.ended);
     }
 

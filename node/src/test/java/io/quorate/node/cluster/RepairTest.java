@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.Journal;
-import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
@@ -30,6 +29,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.node.seam.PeerMessage;

@@ -8,7 +8,6 @@ import static io.quorate.node.cluster.VirtualCluster.valueOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
@@ -18,6 +17,7 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.partition.LossMarker;
 import java.nio.charset.StandardCharsets;

@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.quorate.node.api.StoredBatch;
-import io.quorate.node.api.Slice;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.AppendListener;
@@ -24,6 +22,8 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;

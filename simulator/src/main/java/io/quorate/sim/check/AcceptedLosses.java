@@ -4,8 +4,8 @@ package io.quorate.sim.check;
 import static io.quorate.sim.invariant.Violation.require;
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.raft.Persist;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.message.AppendRequest;

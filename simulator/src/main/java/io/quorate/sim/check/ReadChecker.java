@@ -4,7 +4,6 @@ package io.quorate.sim.check;
 import static io.quorate.sim.invariant.Violation.require;
 
 import io.quorate.node.api.StoredBatch;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.invariant.Invariant;
 import java.util.List;
 

@@ -3,8 +3,6 @@ package io.quorate.sim.consumer;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.node.api.StoredBatch;
-import io.quorate.node.api.Slice;
 import io.quorate.node.api.GroupMembers.Assigned;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
@@ -13,6 +11,8 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;

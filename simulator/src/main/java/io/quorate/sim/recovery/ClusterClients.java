@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.recovery.Plan;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
@@ -58,7 +58,10 @@ final class GroupReader {
 
     private void commit(StoredBatch last) {
         OffsetApi.Offset offset = new OffsetApi.Offset(
-                clients.partition(), last.nextOffset(), commitsGeneration ? (int) last.generation() : OffsetApi.NO_EPOCH, "");
+                clients.partition(),
+                last.nextOffset(),
+                commitsGeneration ? (int) last.generation() : OffsetApi.NO_EPOCH,
+                "");
         atCoordinator(offsets -> offsets.replace(group, OffsetApi.Sender.NO_MEMBER, List.of(offset), answer -> {}));
     }
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
-import io.quorate.node.api.StoredBatch;
-import io.quorate.node.api.Slice;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Marks;
@@ -13,6 +11,8 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.Prng;
@@ -127,7 +127,9 @@ final class PartitionClients {
     /** Where the reader goes on. */
     private ReadSpec.From position() {
         StoredBatch last = seen.isEmpty() ? null : seen.get(seen.size() - 1);
-        return last == null ? new ReadSpec.From.Earliest() : new ReadSpec.From.Offset(last.nextOffset(), last.generation());
+        return last == null
+                ? new ReadSpec.From.Earliest()
+                : new ReadSpec.From.Offset(last.nextOffset(), last.generation());
     }
 
     /** @param maxRecords 0 for all */

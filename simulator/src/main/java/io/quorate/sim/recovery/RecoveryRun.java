@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.MetadataLimits;

@@ -3,7 +3,6 @@ package io.quorate.sim.run;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.node.api.Slice;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
@@ -15,6 +14,7 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.user;
 
-import io.quorate.node.api.Slice;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Slice;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.check.ReadChecker;
 import io.quorate.sim.coverage.RareState;
@@ -20,7 +19,6 @@ import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.workload.ClientPort;
 import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.SimulatedPartition;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -126,8 +124,9 @@ final class UserReader {
         public void onSlice(Slice slice) {
             stream.onServed();
             clients.verdict().judge(() -> checker.orElseThrow().onBatches(slice.batches()));
-            slice.batches().forEach(
-                    entry -> quota.onBatch(stream.port().node(), entry.payload().size()));
+            slice.batches()
+                    .forEach(entry ->
+                            quota.onBatch(stream.port().node(), entry.payload().size()));
         }
 
         @Override

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.workload;
 
-import io.quorate.node.api.Slice;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
@@ -10,11 +9,10 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
 import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.ReadChecker;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;

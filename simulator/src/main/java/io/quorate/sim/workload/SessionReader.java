@@ -3,7 +3,6 @@ package io.quorate.sim.workload;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.node.api.Slice;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
@@ -13,15 +12,14 @@ import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Slice;
 import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.FreshnessChecker;
 import io.quorate.sim.check.ReadChecker;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.wire.session.SessionToken;
-import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.workload;
 
-import io.quorate.node.api.Slice;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
@@ -11,9 +10,9 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
 import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.ReadChecker;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
@@ -163,7 +162,8 @@ final class SimulatedReader {
             }
             clients.verdict()
                     .require(
-                            !consistency.isLinearizable() || slice.batches().get(0).nextOffset() > trimmedBefore,
+                            !consistency.isLinearizable()
+                                    || slice.batches().get(0).nextOffset() > trimmedBefore,
                             Invariant.READS_ARE_COMMITTED_PREFIX,
                             () -> name + " was given " + slice.batches().get(0) + " after a trim to " + trimmedBefore);
             clients.verdict().judge(() -> checker.onBatches(slice.batches()));

@@ -4,8 +4,8 @@ package io.quorate.sim.check;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.raft.FollowerCause;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.EntryId;

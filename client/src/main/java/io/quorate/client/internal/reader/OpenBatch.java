@@ -43,7 +43,12 @@ final class OpenBatch {
         this.source = source;
         this.endOffset = endOf(source);
         int holes = mayHaveHoles ? (int) Math.max(0, endOffset - baseOffset - recordsFrom(source, baseOffset)) : 0;
-        this.batch = RecordBatch.at(baseOffset, holes, bytes.array(), bytes.offset(), source.getBatch().size());
+        this.batch = RecordBatch.at(
+                baseOffset,
+                holes,
+                bytes.array(),
+                bytes.offset(),
+                source.getBatch().size());
         this.cursor = batch.cursor();
     }
 

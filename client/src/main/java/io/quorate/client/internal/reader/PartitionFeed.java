@@ -109,7 +109,9 @@ public final class PartitionFeed {
                 break;
             }
             // Ending between two batches lets other partitions have their turn.
-            if (open == null && !records.isEmpty() && OpenBatch.recordsFrom(batch, position) > maxRecords - records.size()) {
+            if (open == null
+                    && !records.isEmpty()
+                    && OpenBatch.recordsFrom(batch, position) > maxRecords - records.size()) {
                 break;
             }
             bytes += decodeNext(batch, wrapper, records);

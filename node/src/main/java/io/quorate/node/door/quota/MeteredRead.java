@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.quota;
 
-import io.quorate.raft.log.LogEntry;
-import java.util.List;
-
 /** Pays for each chunk before the disk is asked for it. Otherwise all reads of a user could start on the same tokens. */
 final class MeteredRead implements Tenant.ReadMeter {
     /** Small chunks make the rate smooth, and let the user's reads take turns. */

@@ -2,8 +2,6 @@
 package io.quorate.node.door.quota;
 
 import io.quorate.node.api.Refusal;
-import io.quorate.raft.log.LogEntry;
-import java.util.List;
 import java.util.Optional;
 
 /** The account to which the records of a call are charged. The default methods set no limit. */

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.stream;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Result;
-import io.quorate.raft.log.LogEntry;
+import io.quorate.node.api.StoredBatch;
 import java.util.List;
 import java.util.function.Consumer;
 

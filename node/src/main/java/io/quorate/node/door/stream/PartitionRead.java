@@ -3,19 +3,18 @@ package io.quorate.node.door.stream;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.node.api.Slice;
-import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.access.Permit;
 import io.quorate.node.door.quota.Tenant;
-import io.quorate.raft.log.LogEntry;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -276,8 +275,9 @@ public final class PartitionRead {
             meter.onFetched(slice.payloadBytes());
             Optional<Decoder> decoder = outlet.decoderFor(slice.batches());
             if (decoder.isPresent()) {
-                long sizeBytes =
-                        slice.batches().stream().mapToLong(StoredBatch::sizeBytes).sum();
+                long sizeBytes = slice.batches().stream()
+                        .mapToLong(StoredBatch::sizeBytes)
+                        .sum();
                 keep(new Chunk(slice, sizeBytes, decoder.get()));
                 resume();
             } else {
@@ -295,7 +295,9 @@ public final class PartitionRead {
         public Decoder.Job nextJob() {
             Chunk chunk = requireNonNull(undecoded);
             int roomBytes = unread.canSpare(MAX_RESPONSE_BYTES) ? MAX_RESPONSE_BYTES : chunk.responseBytes();
-            return new Decoder.Job(chunk.slice().batches(), nextOffset, chunk.slice().nextOffset(), remainingRecords, (int) Math.min(roomBytes, maxChunkBytes()));
+            return new Decoder.Job(
+                    chunk.slice().batches(), nextOffset, chunk.slice().nextOffset(), remainingRecords, (int)
+                            Math.min(roomBytes, maxChunkBytes()));
         }
 
         @Override

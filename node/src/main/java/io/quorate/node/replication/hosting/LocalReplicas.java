@@ -13,6 +13,7 @@ import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
@@ -93,6 +94,7 @@ public final class LocalReplicas {
     /** How many logs are being opened or closed. A stop waits for them. */
     private int openingOrClosing;
 
+    private PartitionLog.Maker partitionLogs = PartitionLog::new;
     private boolean stopped;
     private boolean isRegistryCurrent;
     private boolean recycling = true;
@@ -124,6 +126,11 @@ public final class LocalReplicas {
     /** Says how the replicas of a coordinator's topic start. Call it before the first of its logs is open. */
     public void register(InternalTopic topic, HostedReplica.Starter starter) {
         starters.put(topic.topic(), starter);
+    }
+
+    /** Says how the replicas of partitions find their records. Call it before the first of their logs is open. */
+    public void register(PartitionLog.Maker logs) {
+        partitionLogs = logs;
     }
 
     /** Opens the replica, or updates its settings if it exists. A different tenure first ends the current one. */
@@ -279,7 +286,8 @@ public final class LocalReplicas {
         if (!InternalTopic.holdsRecords(name.topic())) {
             throw new IllegalStateException("no coordinator is registered for " + name.topic());
         }
-        return new HostedPartition(new PartitionReplica(context, name, log, cores, slot.wanted.settings()));
+        return new HostedPartition(
+                new PartitionReplica(context, name, log, cores, partitionLogs, slot.wanted.settings()));
     }
 
     /** Closes a log for which no replica was started. */

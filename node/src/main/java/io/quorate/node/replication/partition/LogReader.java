@@ -1,38 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import io.quorate.node.replication.partition.PartitionLog.Place;
-import io.quorate.node.replication.partition.PartitionLog.Chunk;
-import io.quorate.node.api.Result;
-import io.quorate.node.api.Slice;
-import io.quorate.node.api.StoredBatch;
-import io.quorate.logstore.CorruptLogException;
-import io.quorate.logstore.LogStore;
-import io.quorate.logstore.ShortageException;
-import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.replication.disk.DiskWatch;
-import io.quorate.node.replication.disk.ReadTurns;
+import io.quorate.node.replication.partition.PartitionLog.Chunk;
+import io.quorate.node.replication.partition.PartitionLog.Place;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
-import io.quorate.node.seam.ParallelExecutor;
-import io.quorate.raft.RaftCore;
-import io.quorate.raft.log.EntryType;
-import io.quorate.raft.log.LogEntry;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -288,7 +275,9 @@ final class LogReader implements ReadSession {
         while (count < all.size() && remainingRecords > 0 && all.get(count).baseOffset() < endOffset) {
             remainingRecords -= all.get(count++).recordsFrom(from);
         }
-        next = remainingRecords > 0 ? chunk.next() : new Place(all.get(count - 1).nextOffset());
+        next = remainingRecords > 0
+                ? chunk.next()
+                : new Place(all.get(count - 1).nextOffset());
         long reached = Math.min(next.offset(), endOffset);
         if (reached > from) {
             List<StoredBatch> batches = count == all.size() ? all : List.copyOf(all.subList(0, count));

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.LostEntry;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;

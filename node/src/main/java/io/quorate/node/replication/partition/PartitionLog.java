@@ -1,19 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import java.util.function.Supplier;
-import java.util.OptionalInt;
-import java.util.ArrayList;
-import io.quorate.node.seam.ParallelExecutor;
-import io.quorate.node.replication.disk.ReadTurns;
-import io.quorate.logstore.ShortageException;
-import io.quorate.node.api.StoredBatch;
 import io.quorate.logstore.LogStore;
+import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.node.seam.ParallelExecutor;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryType;
@@ -23,12 +20,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +50,11 @@ public class PartitionLog {
      * committed that record at once, and its coordinator's clock may be behind by this much.
      */
     private static final long SKEW_MILLIS = 5_000;
+
+    /** Creates the log of a replica. A test's log may leave out records. */
+    public interface Maker {
+        PartitionLog make(Replica replica, PartitionStateMachine machine);
+    }
 
     /**
      * Where a read goes on.
@@ -175,20 +179,14 @@ public class PartitionLog {
 
     /** Reads a chunk in a turn. A shortage of files is no fault: after a pause, the answer has got no further. */
     boolean read(Place from, int maxBytes, Runnable onTurn, Consumer<Result<Chunk>> answer) {
-        return inTurn(
-                from,
-                maxBytes,
-                onTurn,
-                entries -> new Result.Ok<>(chunkOf(from, entries)),
-                answer,
-                fault -> {
-                    if (fault instanceof ShortageException) {
-                        Chunk nothing = new Chunk(List.of(), from, 0);
-                        replica.health().afterShortage(() -> answer.accept(new Result.Ok<>(nothing)));
-                    } else {
-                        refuse(fault, answer);
-                    }
-                });
+        return inTurn(from, maxBytes, onTurn, entries -> new Result.Ok<>(chunkOf(from, entries)), answer, fault -> {
+            if (fault instanceof ShortageException) {
+                Chunk nothing = new Chunk(List.of(), from, 0);
+                replica.health().afterShortage(() -> answer.accept(new Result.Ok<>(nothing)));
+            } else {
+                refuse(fault, answer);
+            }
+        });
     }
 
     /** Reads a chunk in a turn, and lets the read thread work on it. An exception in the work fails the replica. */

@@ -16,7 +16,6 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SessionRefusals;
 import io.quorate.node.replication.disk.DiskWatch;
-import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.replica.Replica;
@@ -28,7 +27,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -69,11 +67,7 @@ final class PartitionReads {
     /** Null until the first search. A repair may change the records, so it is dropped with the readers then. */
     private @Nullable RecordLookup records;
 
-    PartitionReads(
-            GuardedLoop loop,
-            DiskWatch disk,
-            LeaderLocator leaders,
-            PartitionReplica partition) {
+    PartitionReads(GuardedLoop loop, DiskWatch disk, LeaderLocator leaders, PartitionReplica partition) {
         this.loop = loop;
         this.disk = disk;
         this.leaders = leaders;

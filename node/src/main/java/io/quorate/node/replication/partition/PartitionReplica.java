@@ -74,13 +74,14 @@ public final class PartitionReplica implements ReplicaListener {
             GroupName name,
             GroupLog log,
             Function<GroupLog, RaftCore> cores,
+            PartitionLog.Maker logs,
             TopicSettings settings) {
         this.name = name;
         this.machine =
                 new PartitionStateMachine(name, (entry, command) -> proposals().onResult(entry, command));
         log.state().ifPresent(machine::restore);
         this.replica = new Replica(sharedContext, name, log, cores, machine, this);
-        this.records = new PartitionLog(replica, machine);
+        this.records = logs.make(replica, machine);
         this.proposals = new Proposals<>(replica, this::whyOutOfService);
         ReplicaContext context = replica.context();
         this.space = context.disk().space();

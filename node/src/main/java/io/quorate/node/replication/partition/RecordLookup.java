@@ -1,28 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import io.quorate.logstore.LogStore;
-import io.quorate.logstore.StorageException;
 import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.RecordSearch.Match;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
-import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.timestamps.TimestampIndex;
 import io.quorate.node.replication.timestamps.TimestampIndex.Span;
 import io.quorate.node.replication.timestamps.TimestampScan;
-import io.quorate.raft.RaftCore;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.wire.CodecUnavailableException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Finds records of a partition by their timestamps. The files have no index of these, so the

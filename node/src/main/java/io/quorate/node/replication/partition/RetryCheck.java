@@ -1,25 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import io.quorate.node.api.StoredBatch;
-import io.quorate.logstore.LogStore;
-import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
-import io.quorate.node.replication.disk.ReadTurns;
-import io.quorate.node.replication.replica.Replica;
-import io.quorate.raft.RaftCore;
-import io.quorate.raft.log.LogEntry;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.CodecUnavailableException;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
 import java.util.ArrayDeque;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Compares a batch with the one that has its sequences in the log. A client may give a sequence to other records after
@@ -45,7 +36,8 @@ final class RetryCheck {
     /** Whether the batch is surely the one at this offset. That is the usual case, and needs no other thread. */
     boolean isOriginalAt(long baseOffset, Payload batch) {
         return log.recentlyAppended(baseOffset)
-                .filter(original -> original.baseOffset() == baseOffset && original.payload().equals(batch))
+                .filter(original -> original.baseOffset() == baseOffset
+                        && original.payload().equals(batch))
                 .isPresent();
     }
 

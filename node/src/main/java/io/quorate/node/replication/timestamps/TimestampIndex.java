@@ -19,12 +19,7 @@ public final class TimestampIndex {
      *
      * @param nextOffset exclusive
      */
-    public record Span(
-            long baseOffset,
-            long nextOffset,
-            long sizeBytes,
-            long maxRecordMillis,
-            long maxAppendMillis) {
+    public record Span(long baseOffset, long nextOffset, long sizeBytes, long maxRecordMillis, long maxAppendMillis) {
         long maxMillis(boolean byAppendTime) {
             return byAppendTime ? maxAppendMillis : maxRecordMillis;
         }

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.timestamps;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.RecordSearch.Match;
-import io.quorate.raft.log.EntryType;
-import io.quorate.raft.log.LogEntry;
-import io.quorate.raft.log.Payload;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.wire.BatchHeader;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;

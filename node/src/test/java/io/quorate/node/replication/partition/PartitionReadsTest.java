@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.quorate.node.api.Slice;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.StoreIdentity;
@@ -16,6 +15,7 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Features;
@@ -38,7 +38,6 @@ import io.quorate.raft.Membership;
 import io.quorate.raft.Prng;
 import io.quorate.raft.RaftConfig;
 import io.quorate.raft.RaftCore;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
@@ -131,6 +130,7 @@ class PartitionReadsTest {
                 new GroupName(7, "t", 0),
                 GroupLog.of(store),
                 log -> new RaftCore(RAFT, SELF, log.membershipHistory(members), store.recovered(), new Prng(1)),
+                PartitionLog::new,
                 TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1000L));
     }
 

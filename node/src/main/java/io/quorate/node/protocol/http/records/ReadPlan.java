@@ -308,7 +308,9 @@ final class ReadPlan {
 
     /** The records up to the promised cursor; empty if offsets do not count them. */
     OptionalLong recordsToRead() {
-        long offsets = ranges.stream().mapToLong(range -> range.endOffset - range.nextOffset).sum();
+        long offsets = ranges.stream()
+                .mapToLong(range -> range.endOffset - range.nextOffset)
+                .sum();
         return mayHaveHoles ? OptionalLong.empty() : OptionalLong.of(offsets);
     }
 

@@ -153,13 +153,15 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
                 begin().put(STALENESS, response.getStalenessMs());
             }
             if (!events) {
-                requireNonNull(read).recordCount(response).ifPresent(count -> begin().put("Quorate-Record-Count", count));
+                requireNonNull(read).recordCount(response).ifPresent(count -> begin().put(
+                                "Quorate-Record-Count", count));
             }
         }
         // The first event gives the client a position, even if it gets no record before it reconnects. A session gets
         // its token before the records that the token covers.
         if (events && (first || response.getRecordsCount() == 0 || response.hasSessionToken())) {
-            long nextOffset = response.getRecordsCount() > 0 ? response.getRecords(0).getOffset() : response.getNextOffset();
+            long nextOffset =
+                    response.getRecordsCount() > 0 ? response.getRecords(0).getOffset() : response.getNextOffset();
             piece.raw(first ? RECONNECT_SOON : "")
                     .raw("event: watermarks\n" + idAndData(nextOffset))
                     .tree(marksIn(response))

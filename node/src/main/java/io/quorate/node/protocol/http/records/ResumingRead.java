@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.http.records;
 
-import java.util.OptionalLong;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
@@ -13,6 +12,7 @@ import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Reads plain records, one response at a time. If the call fails or falls silent, a new call continues after the last

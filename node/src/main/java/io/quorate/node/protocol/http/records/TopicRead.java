@@ -3,8 +3,6 @@ package io.quorate.node.protocol.http.records;
 
 import static java.util.Objects.requireNonNull;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
 import io.quorate.node.protocol.http.exchange.Backend;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
@@ -24,8 +22,10 @@ import io.quorate.v1.TopicRecord;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -86,9 +86,7 @@ final class TopicRead {
             poll();
             reopenLanesLater();
         } else {
-            turns.begin(ranges.stream()
-                    .filter(range -> !range.isRead())
-                    .toList());
+            turns.begin(ranges.stream().filter(range -> !range.isRead()).toList());
         }
     }
 
@@ -166,7 +164,8 @@ final class TopicRead {
             if (range != null) {
                 ReadRequest.Builder turn = requestFor(range);
                 if (!request.getFollow()) {
-                    turn.setUntilOffset(range.endOffset).setMaxRecords(request.getMaxRecords() == 0 ? 0 : range.remainingRecords);
+                    turn.setUntilOffset(range.endOffset)
+                            .setMaxRecords(request.getMaxRecords() == 0 ? 0 : range.remainingRecords);
                 }
                 read = new ResumingRead(exchange, calls, memory, turn.build(), this);
                 read.next();

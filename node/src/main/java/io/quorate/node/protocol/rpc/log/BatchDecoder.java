@@ -3,15 +3,14 @@ package io.quorate.node.protocol.rpc.log;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.node.api.StoredBatch;
 import com.google.protobuf.UnsafeByteOperations;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.door.stream.Decoder.Job;
 import io.quorate.node.door.stream.IncomingBatch;
 import io.quorate.node.protocol.rpc.PayloadBytes;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.PlainHeader;
 import io.quorate.v1.ReadBatch;

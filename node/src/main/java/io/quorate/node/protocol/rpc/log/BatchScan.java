@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.door.stream.Decoder;
 import io.quorate.node.protocol.rpc.TopicRecords;
-import io.quorate.raft.log.LogEntry;
-import io.quorate.raft.log.Payload;
 import io.quorate.v1.TopicRecord;
 import io.quorate.wire.CodecUnavailableException;
 import io.quorate.wire.InvalidBatchException;

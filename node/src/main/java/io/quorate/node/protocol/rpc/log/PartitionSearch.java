@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
-import io.quorate.node.api.Slice;
-import io.quorate.node.api.StoredBatch;
 import com.google.common.collect.Lists;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
@@ -10,13 +8,14 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.stream.Decoder;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.v1.PartitionCoverage;
 import io.quorate.v1.SearchRequest;
 import io.quorate.v1.TopicRecord;

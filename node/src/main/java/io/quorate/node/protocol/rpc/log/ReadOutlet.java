@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
+import io.quorate.node.api.Marks;
 import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
-import io.quorate.node.api.Marks;
 import io.quorate.node.door.stream.Decoder;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
@@ -11,7 +11,6 @@ import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
-import io.quorate.raft.log.LogEntry;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
 import io.quorate.wire.BatchHeader;
@@ -93,7 +92,9 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     }
 
     private void send(ReadResponse.Builder response, Marks marks, long nextOffset, long costBytes) {
-        respond(withMarks(plain || marks.mayHaveHoles() ? response.setNextOffset(nextOffset) : response, marks), costBytes);
+        respond(
+                withMarks(plain || marks.mayHaveHoles() ? response.setNextOffset(nextOffset) : response, marks),
+                costBytes);
     }
 
     private ReadResponse withMarks(ReadResponse.Builder response, Marks marks) {

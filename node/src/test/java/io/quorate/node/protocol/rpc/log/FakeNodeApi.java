@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
-import io.quorate.node.api.Slice;
-import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ClusterChange;
@@ -21,6 +19,8 @@ import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;

@@ -5,13 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.node.api.StoredBatch;
 import io.grpc.Status;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.raft.log.EntryId;
-import io.quorate.raft.log.EntryType;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.LaneCancel;
 import io.quorate.v1.LaneRefusal;
@@ -85,8 +83,7 @@ class ReadLanesTest {
         records.append(0, null, new byte[0]);
         records.append(0, null, new byte[valueBytes]);
         Payload batch = Payload.wrap(records.build(0, 0, 0));
-        sink(lane)
-                .onSlice(FakeNodeApi.sliceOf(List.of(new StoredBatch(0, 2, 2, 1, 0, batch))));
+        sink(lane).onSlice(FakeNodeApi.sliceOf(List.of(new StoredBatch(0, 2, 2, 1, 0, batch))));
         return batch.size();
     }
 
