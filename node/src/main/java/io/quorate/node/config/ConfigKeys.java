@@ -30,8 +30,8 @@ import java.util.List;
 import java.util.SortedMap;
 
 /**
- * Every key that a node understands. {@code docs/reference/configuration.md} shows the same table; a test compares the
- * two.
+ * Every key that a node understands. {@code docs/reference/configuration.md} is written from this table by
+ * {@code tools/write-reference}.
  */
 public final class ConfigKeys {
     private static final long KIB = 1L << 10;
@@ -169,7 +169,8 @@ public final class ConfigKeys {
             "disk.stall_timeout_ms",
             millis(1, 3_600_000),
             "How long one write or flush may take. After that the node gives up its leaderships, if the"
-                    + " disks of the others answer. Default: the longest election timeout.");
+                    + " disks of the others answer. Choose it well above the longest flush of a healthy disk."
+                    + " Default: the longest election timeout.");
 
     static final ConfigKey<Long> LOW_FREE_BYTES = withDefault(
             "disk.low_free_bytes",
@@ -291,13 +292,14 @@ public final class ConfigKeys {
             "threads.io_loops",
             integer(0, 16),
             "How many [I/O loops](../internals/architecture.md#io-loops) own the sockets. With 0, the loop that decides owns"
-                    + " them. Default: 0 below four processors, otherwise half of them and at most 8.");
+                    + " them. Raise it only if they are all busy while cores are idle."
+                    + " Default: 0 below four processors, otherwise half of them and at most 8.");
 
     static final ConfigKey<URI> TRACES_ENDPOINT = derived(
             "traces.endpoint",
             TracesConfig.ENDPOINT,
             "Where this node sends [traces](../guides/monitoring.md#traces), as OTLP over HTTP. A URL without a path gets"
-                    + " `/v1/traces`. Default: nowhere.");
+                    + " `/v1/traces`. The node uses no proxy and sends no credentials. Default: nowhere.");
     static final ConfigKey<Integer> TRACES_MAX_PER_SECOND = withDefault(
             "traces.max_per_second",
             integer(1, 1_000),
@@ -365,7 +367,8 @@ public final class ConfigKeys {
             "auth.max_token_lifetime",
             AuthConfig.LIFETIME,
             AuthConfig.DEFAULT.maxTokenLifetime(),
-            "The longest life of a new token. The metadata leader applies its own value, so set it on all nodes.");
+            "The longest life of a new token. The metadata leader applies its own value, so set it on all nodes."
+                    + " Existing tokens keep their life.");
     static final ConfigKey<TrustedProxies> TRUSTED_PROXIES = derived(
             "auth.trusted_proxies",
             AuthConfig.PROXIES,
