@@ -16,8 +16,10 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Keeps what only maintainers need out of the README, the guides and the reference. */
+/** Keeps what only maintainers need out of the README, the guides and the reference, and keeps the manual short. */
 @DisplayName("The pages for users")
 class ShelvesTest {
     /** A name of one word, such as "Journal", cannot be told from English. */
@@ -40,6 +42,8 @@ class ShelvesTest {
             "docs/guides/guarantees.md",
             "docs/guides/operations.md");
     private static final int MAX_WORDS_OF_FIRST_PAGES = 9_000;
+    private static final int MAX_WORDS_OF_GUIDES = 25_000;
+    private static final int MAX_WORDS_OF_INTERNALS = 20_000;
 
     @Test
     @DisplayName("name no test class and no internal class")
@@ -77,11 +81,22 @@ class ShelvesTest {
     @Test
     @DisplayName("lead from nothing to a watched cluster in at most 9,000 words")
     void length() {
-        long words = FIRST_PAGES.stream()
-                .flatMap(page -> Stream.of(textOf(Pages.ROOT.resolve(page)).split(" ")))
-                .count();
+        long words = wordsOf(FIRST_PAGES.stream().map(Pages.ROOT::resolve));
 
         assertTrue(words <= MAX_WORDS_OF_FIRST_PAGES, () -> FIRST_PAGES + " have " + words + " words");
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"docs/guides, " + MAX_WORDS_OF_GUIDES, "docs/internals, " + MAX_WORDS_OF_INTERNALS})
+    @DisplayName("stand on shelves that keep to their budgets of words")
+    void budgets(String shelf, int budget) {
+        long words = wordsOf(Pages.markdown().stream().filter(page -> page.startsWith(Pages.ROOT.resolve(shelf))));
+
+        assertTrue(words > 0, "looked for pages in the wrong place");
+        assertTrue(
+                words <= budget,
+                () -> shelf + " has " + words + " words, and may have " + budget
+                        + ". Move a rare case to a message, to Javadoc or to the .proto files");
     }
 
     @Test
@@ -109,6 +124,11 @@ class ShelvesTest {
                     .forEach(words -> found.add(page.getFileName() + ": " + words));
         }
         return found;
+    }
+
+    /** Counts as {@code wc -w} does. */
+    private static long wordsOf(Stream<Path> pages) {
+        return pages.flatMap(page -> Stream.of(textOf(page).strip().split(" "))).count();
     }
 
     /** Returns the page as one line, so that a line break cannot hide a phrase. */
