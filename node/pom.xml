@@ -148,6 +148,7 @@
               <excludes>
                 <exclude>io/quorate/node/server/**</exclude>
                 <exclude>io/quorate/node/config/YamlSource*</exclude>
+                <exclude>io/quorate/node/config/StateDirectory*</exclude>
                 <exclude>io/quorate/node/door/login/TrustedProxies*</exclude>
                 <exclude>io/quorate/node/protocol/http/**</exclude>
                 <exclude>io/quorate/node/protocol/tls/**</exclude>

@@ -534,11 +534,17 @@ final class StartedNode implements Transport.Receiver {
         }
     }
 
-    /** A few voters can elect a leader. They must not confirm a life that would stop most of the nodes. */
+    /**
+     * A few voters can elect a leader. They must not confirm a life that would stop most of the nodes. A node on an empty
+     * disk has no life to lose, and can join only a confirmed one.
+     */
     private boolean hearsMostNodes() {
         List<NodeId> others = contacts.others();
-        return others.size() < MetadataLimits.VOTERS
-                || 2 * (others.stream().filter(peers::takesPart).count() + 1) > others.size() + 1;
+        long heard = others.stream()
+                .filter(peer -> peers.takesPart(peer)
+                        || (peers.isUp(peer) && guard.asking(peer).isPresent()))
+                .count();
+        return others.size() < MetadataLimits.VOTERS || 2 * (heard + 1) > others.size() + 1;
     }
 
     private void runUnlessStopping(Runnable task) {

@@ -6,6 +6,7 @@ import static io.quorate.client.fake.FakeCluster.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.client.QuorateException;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReaderConfig.Position;
@@ -57,6 +58,14 @@ class GroupStartTest extends ConsumerFixture {
         client.consumer("billing", TOPIC, latest);
 
         assertEquals(List.of("0@2 1@3"), coordinator.starts);
+    }
+
+    @Test
+    @DisplayName("is not opened if the commit of the starts fails for another reason")
+    void startsFail() {
+        coordinator.startRefusals.add(ScriptedCoordinator.refusal("LIMIT_REACHED", Map.of()));
+
+        assertThrows(QuorateException.class, () -> client.consumer("billing", TOPIC, latest));
     }
 
     @Test

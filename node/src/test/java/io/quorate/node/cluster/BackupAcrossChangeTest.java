@@ -9,6 +9,7 @@ import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.ClusterStatus;
 import java.util.List;
@@ -83,6 +84,55 @@ class BackupAcrossChangeTest {
                         .<ClusterStatus>ask(inspected.inspector::status)
                         .value()
                         .getSentence());
+    }
+
+    @Test
+    @DisplayName("gets a leader from the other two copies if the third node is up but never tells of its own")
+    void silentCopy() {
+        create(3);
+        cluster.all().forEach(this::backUp);
+        adoptCopies();
+        cluster.network()
+                .drop((from, message) -> from.value() == 3
+                        && (message instanceof PeerMessage.Answer || message instanceof PeerMessage.Question));
+
+        cluster.all().forEach(VirtualNode::start);
+        cluster.run(30_000);
+
+        assertOneHistory();
+    }
+
+    @Test
+    @DisplayName("is served again if only half of six nodes have a copy, and the others come on empty disks")
+    void halfOfTheNodes() {
+        cluster = VirtualCluster.started(6);
+        create(3);
+        cluster.run(10_000);
+        List<Integer> voters = cluster.metadataLeader().api().view().metadata().voters();
+        List<VirtualNode> copied =
+                voters.subList(0, 3).stream().map(cluster::node).toList();
+        moveTo(voters.subList(0, 3).toArray(Integer[]::new));
+        copied.forEach(this::backUp);
+        cluster.all().forEach(VirtualNode::kill);
+        for (VirtualNode node : cluster.all()) {
+            if (copied.contains(node)) {
+                node.restore(copies.get(node.id().value()));
+                node.adopt();
+            } else {
+                node.loseDisk();
+            }
+        }
+        cluster.all().forEach(VirtualNode::start);
+        cluster.run(10_000);
+
+        for (VirtualNode node : cluster.all()) {
+            if (!copied.contains(node)) {
+                cluster.change(new ClusterChange.ReadmitNode(node.id().value())).value();
+                cluster.await("the readmitted node to serve", () -> node.api().isReady());
+            }
+        }
+
+        assertOneHistory();
     }
 
     private void moveTo(Integer... nodes) {

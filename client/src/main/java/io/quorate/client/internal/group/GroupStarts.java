@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.group;
 
+import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.internal.consumer.Claim;
@@ -18,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Knows where a member begins a partition without a commit, if it is to begin at latest or at a time. Thread-safe.
@@ -84,8 +87,16 @@ final class GroupStarts {
         }
         return coordinators
                 .change(group, "start of group '" + group + "'", GroupServiceGrpc.getCommitMethod(), request.build())
-                // A group with members refuses it. This member then commits the start of each partition that it gets.
-                .handle((response, refused) -> null);
+                .<Void>thenApply(response -> null)
+                .exceptionallyCompose(error -> isLeftToMember(error.getCause())
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(error));
+    }
+
+    /** If the group has members or the topic has changed, this member commits the start of each partition that it gets. */
+    private static boolean isLeftToMember(@Nullable Throwable error) {
+        return error instanceof QuorateException refusal
+                && (refusal.kind() == Kind.GROUP_NOT_EMPTY || Claim.GONE.contains(refusal.kind()));
     }
 
     private CompletableFuture<Void> lookUp(TopicInfo topic, PartitionInfo partition) {

@@ -43,6 +43,9 @@ public final class FirstLeaders {
     /** The partitions of one round. */
     private static final int SLICE = 2_000;
 
+    /** A node may be up and unable to open its logs. After so many questions in vain, it counts as one that starts later. */
+    private static final int MAX_UNANSWERED = 10;
+
     private final NodeId self;
     private final HeldCampaigns held;
     private final Supplier<MetadataStateMachine> registry;
@@ -53,6 +56,8 @@ public final class FirstLeaders {
     private final Map<Long, Map<NodeId, RestoredCopy>> others = new TreeMap<>();
 
     private final Set<NodeId> awaited = new TreeSet<>();
+    /** By node: the questions in a row that it has not answered. */
+    private final Map<NodeId, Integer> unanswered = new TreeMap<>();
 
     public FirstLeaders(
             NodeId self,
@@ -95,8 +100,11 @@ public final class FirstLeaders {
         shared.forEach((node, groups) -> questions.ask(node, KIND.question(describe(groups)), 0, result -> {
             if (result instanceof Result.Ok<ReplicaCopies> answer) {
                 answered.add(node);
+                unanswered.remove(node);
                 groups.forEach(groupId -> forget(groupId, node));
                 note(answer.value());
+            } else if (unanswered.merge(node, 1, Integer::sum) >= MAX_UNANSWERED) {
+                answered.add(node);
             }
             awaited.remove(node);
             if (awaited.isEmpty()) {
