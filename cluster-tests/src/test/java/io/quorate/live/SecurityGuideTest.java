@@ -156,7 +156,8 @@ class SecurityGuideTest {
         Await.slowly("this succeeds: " + commands, LiveCluster.START_LIMIT, () -> {
             QuorateProcess.Outcome outcome = attempt(commands);
             if (outcome.exitCode() != 0) {
-                throw new IOException(outcome + "\nnode 1 logged:\n" + Files.readString(machine(1).resolve("log")));
+                throw new IOException(outcome + "\nnode 1 logged:\n"
+                        + Files.readString(machine(1).resolve("log")));
             }
             return true;
         });
@@ -178,7 +179,9 @@ class SecurityGuideTest {
         return QuorateProcess.run(
                 List.of("bash", "-euo", "pipefail", "-c", PRELUDE + here(commands), directory.toString()),
                 directory,
-                Map.of("QUORATE_CONTEXTS_FILE", directory.resolve("contexts.json").toString()),
+                Map.of(
+                        "QUORATE_CONTEXTS_FILE",
+                        directory.resolve("contexts.json").toString()),
                 Duration.ofMinutes(3),
                 QuorateProcess.usualLauncher().toArray(String[]::new));
     }

@@ -6,9 +6,9 @@ import static io.quorate.client.fake.FakeCluster.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.quorate.client.QuorateException;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.v1.GroupPartition;
 import java.time.Duration;

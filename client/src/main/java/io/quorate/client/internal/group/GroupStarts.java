@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.group;
 
-import io.quorate.client.QuorateException;
-import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.internal.consumer.Claim;
 import io.quorate.client.internal.consumer.ConsumerParts;
 import io.quorate.client.internal.reader.ReadStart;
