@@ -67,8 +67,9 @@ public final class ManualPages {
     public static void main(String[] arguments) throws IOException {
         Path root = Path.of(arguments[0]).toRealPath();
         for (String served : SERVED) {
-            try (Stream<Path> files = Files.walk(root.resolve(served))) {
-                for (Path file : files.filter(Files::isRegularFile).toList()) {
+            try (Stream<Path> files =
+                    Files.find(root.resolve(served), Integer.MAX_VALUE, (file, kind) -> kind.isRegularFile())) {
+                for (Path file : files.toList()) {
                     Path name = root.relativize(file);
                     Path target = Path.of(arguments[1]).resolve(name);
                     Files.createDirectories(target.getParent());

@@ -208,7 +208,8 @@ class RecordStreamTest {
     @Test
     @DisplayName("takes no more records from the node than its client reads, and cuts off a client that reads none")
     void backPressure() throws Exception {
-        node = new ScriptedNode(Duration.ofMillis(500), NEVER, NEVER);
+        // The same limit covers the headers, while a new JVM loads the server's classes.
+        node = new ScriptedNode(Duration.ofSeconds(5), NEVER, NEVER);
         Socket client = node.send(FOLLOW);
         var call = node.nextCall();
         ReadResponse large = records(0, 1, "x".repeat(100_000));
