@@ -66,11 +66,16 @@ class MovedReplicaRepairTest {
     @DisplayName("continues without its former nodes when the operator accepts the loss of an early record")
     void acceptedLossAfterMove() {
         cluster.create("orders", 1, 3, 0).value();
-        for (int i = 0; i < 5; i++) {
+        for (int i = 0; i < 4; i++) {
             cluster.append(ORDERS, plain("record " + i));
         }
         List<VirtualNode> holders = moveAway();
-        cluster.append(ORDERS, plain("after the move"));
+        // The records must leave the journal. They do when their log has the disk to itself twice in a row.
+        cluster.run(1_000);
+        for (int i = 0; i < 2; i++) {
+            cluster.append(ORDERS, plain("after the move"));
+            cluster.run(100);
+        }
         cluster.await("all replicas have all records", () -> holders.stream()
                 .allMatch(node -> marks(node, ORDERS).highWatermark() == 6));
         holders.forEach(VirtualNode::kill);
