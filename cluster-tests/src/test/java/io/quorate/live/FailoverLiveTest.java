@@ -134,7 +134,7 @@ class FailoverLiveTest {
     @DisplayName("refuses appends within their deadline when two nodes are down, names them, and recovers")
     void noQuorum() {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect(Duration.ofSeconds(4))) {
+                QuorateClient client = cluster.connect()) {
             cluster.createTopic(client, "orders");
             cluster.node(2).process().kill();
             cluster.node(3).process().kill();
