@@ -119,6 +119,39 @@ class ReusedOffsetsTest {
         assertToldApart(cluster, orders, lost);
     }
 
+    @Test
+    @DisplayName("is told apart after two restores of one backup, also by a replica that has never seen the break")
+    void breakIsTrimmed() {
+        start(4);
+        List<SimulatedDisk> backups = operator.backUp();
+        operator.restore(backups);
+        append("first");
+        append("second");
+        Append lost = append("lost");
+        cluster.run(60_000);
+        operator.restore(backups);
+        cluster.trim(orders, append("trimmed").baseOffset + 1).value();
+        cluster.run(10_000);
+
+        List<Integer> old = cluster.metadataLeader()
+                .api()
+                .view()
+                .topics()
+                .get(0)
+                .partitions()
+                .get(0)
+                .replicas();
+        VirtualNode stranger = cluster.all().stream()
+                .filter(node -> !old.contains(node.id().value()))
+                .findFirst()
+                .orElseThrow();
+        List<Integer> next = List.of(stranger.id().value(), old.get(0), old.get(1));
+        cluster.change(new ClusterChange.MovePartition("orders", 0, next)).value();
+        cluster.await("the new replica to lead, as the preferred one", () -> cluster.leader(orders) == stranger);
+
+        assertToldApart(cluster, orders, lost);
+    }
+
     @ParameterizedTest(name = "{0} of them")
     @ValueSource(ints = {1, 2})
     @DisplayName("has another generation if a restore follows recoveries that the backup knows nothing of")

@@ -50,7 +50,14 @@ final class History {
         return generation > 0
                 && (generation < breakTerm()
                         || Breaks.lieBetween(generation, replica.core().term())
+                        || mayPrecedeTrimmedBreak(generation)
                         || (confirmed && generation > appliedTerm()));
+    }
+
+    /** Two restores of one backup have generations that lie close together, and this log may begin after its break. */
+    private boolean mayPrecedeTrimmedBreak(long generation) {
+        return Breaks.lieBetween(0, generation)
+                && generation < replica.core().terms().before().term();
     }
 
     /**
@@ -59,7 +66,8 @@ final class History {
      */
     boolean lacksBreakAfter(long generation) {
         return Breaks.lieBetween(appliedTerm(), generation)
-                || isInDoubt(generation, false)
+                || generation > 0
+                        && Breaks.lieBetween(generation, replica.core().term())
                         && generation >= breakTerm()
                         && !Breaks.lieBetween(generation, appliedTerm());
     }
