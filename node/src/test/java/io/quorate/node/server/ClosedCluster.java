@@ -44,7 +44,7 @@ final class ClosedCluster implements AutoCloseable {
     private final List<TlsConfig> tls = new ArrayList<>();
 
     ClosedCluster(Path directory) throws Exception {
-        nodes = new ServerCluster(directory, 3);
+        nodes = new ServerCluster(directory, 3).withLastingLeaders();
         certificates = new Certificates(directory, ServerCluster.CLUSTER_ID);
         Path adminFile = Files.writeString(directory.resolve("admin"), "admin:" + PASSWORD);
         for (int node = 1; node <= 3; node++) {

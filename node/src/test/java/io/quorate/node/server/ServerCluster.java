@@ -55,6 +55,7 @@ final class ServerCluster implements AutoCloseable {
     private final SortedMap<Integer, ManagedChannel> channels = new TreeMap<>();
     final AtomicReference<Throwable> fatal = new AtomicReference<>();
     private int maxBatchBytes = MAX_BATCH_BYTES;
+    private int electionTimeoutTicks = 20;
     private Optional<InetSocketAddress> metricsListen = Optional.empty();
 
     /** Prepares {@code size} nodes without starting them. */
@@ -77,6 +78,12 @@ final class ServerCluster implements AutoCloseable {
         return this;
     }
 
+    /** For tests that expect no change of leader. It also puts off the hand-overs to preferred leaders, to 50 s. */
+    ServerCluster withLastingLeaders() {
+        electionTimeoutTicks = 100;
+        return this;
+    }
+
     /** Sets the batch limit for nodes that start from now on. */
     void limitBatchesTo(int bytes) {
         maxBatchBytes = bytes;
@@ -96,7 +103,7 @@ final class ServerCluster implements AutoCloseable {
                         peerAddresses,
                         "127.0.0.1:0",
                         TICK_MILLIS,
-                        new RaftConfig(20, 3, 1 << 20, 8 << 20, 256, 32 << 20, 8 << 20),
+                        new RaftConfig(electionTimeoutTicks, 3, 1 << 20, 8 << 20, 256, 32 << 20, 8 << 20),
                         new LogStoreConfig(16 << 20, 1 << 20, 16 << 10),
                         new DiskLimits(1_000, 0, 0, 1_000),
                         1_000,
