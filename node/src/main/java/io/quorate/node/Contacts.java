@@ -82,9 +82,10 @@ final class Contacts {
         return registration(node).map(Registrations.Registration::removed).orElse(known != null && known.removed());
     }
 
-    /** Returns the registry's record of a node's disk. */
+    /** Returns the registry's record of a node's disk. It has none of a founder that began to leave before it was met. */
     Optional<Registrations.Registration> registration(NodeId node) {
         return Optional.ofNullable(registered.get().get(node))
+                .filter(found -> !found.isMember() || found.incarnation() != 0)
                 .map(found -> new Registrations.Registration(
                         found.admission(), found.incarnation(), found.state() == NodeRecord.State.REMOVED));
     }

@@ -165,6 +165,26 @@ class HealthOfVotersTest {
     }
 
     @Test
+    @DisplayName(
+            "is degraded while a partition that shrinks to three working replicas still counts two voters that do not")
+    void shrinkingWithoutTwoVoters() {
+        cluster.topic("orders");
+        cluster.run(3_000);
+
+        List<DescribeClusterResponse> reported = views().values().stream()
+                .map(view -> {
+                    DescribeClusterResponse.Builder changed = view.toBuilder();
+                    changed.getLocalGroupsBuilderList().stream()
+                            .filter(group -> group.getTopic().equals("orders"))
+                            .forEach(group -> group.addVoters(4).addVoters(5));
+                    return changed.build();
+                })
+                .toList();
+
+        assertTrue(ClusterSnapshot.of(reported, Set.of()).partitions().get(0).isUnderReplicated());
+    }
+
+    @Test
     @DisplayName("names the former voters of the registry until their change is committed")
     void jointChangeOfRegistry() {
         VirtualNode leader = cluster.metadataLeader();

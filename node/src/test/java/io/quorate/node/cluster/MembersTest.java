@@ -467,6 +467,23 @@ class MembersTest {
     }
 
     @Test
+    @DisplayName("a founder that nobody had met before its removal may come, and hand over its only replica")
+    void unknownFounderReturns() {
+        VirtualCluster cluster = new VirtualCluster(5);
+        cluster.all().subList(0, 4).forEach(VirtualNode::start);
+        cluster.await("the others to serve", () -> cluster.node(1).api().isReady());
+        cluster.create("t", 5, 1, 0).value();
+        assertTrue(cluster.metadataLeader().api().view().topics().get(0).partitions().stream()
+                .anyMatch(partition -> partition.replicas().equals(List.of(5))));
+        cluster.change(new ClusterChange.RemoveNode(5)).value();
+        cluster.run(3_000);
+
+        cluster.node(5).start();
+
+        cluster.await("the founder to be gone", () -> standing(cluster, 5) == ClusterView.Standing.REMOVED);
+    }
+
+    @Test
     @DisplayName("the replicas of a removed node go to a node that is up, although a dead one has fewer")
     void drainAvoidsDeadNode() {
         VirtualCluster cluster = VirtualCluster.started(5);

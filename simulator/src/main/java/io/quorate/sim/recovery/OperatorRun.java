@@ -249,10 +249,7 @@ public final class OperatorRun {
                 node.wipe();
                 continue;
             }
-            if (node.isUp()
-                    && node.api().viewOf("").metadata().failure().contains("was removed")
-                    && record != null
-                    && record.state() == NodeRecord.State.ADDED) {
+            if (record != null && record.state() == NodeRecord.State.ADDED && isToldToStartAnew(node)) {
                 faults.kill(node);
                 node.wipe();
             }
@@ -264,6 +261,13 @@ public final class OperatorRun {
                 commands.drain(node, true);
             }
         }
+    }
+
+    /** An added node may have the directory of a removed one, or a copy from a backup that was made after it had joined. */
+    private boolean isToldToStartAnew(UncheckedNode node) {
+        return node.isUp()
+                && (node.api().viewOf("").metadata().failure().contains("was removed")
+                        || health.sentence().contains("node " + node.id() + " has an unknown data directory"));
     }
 
     /** Accepts the loss of rotten records, and recovers groups that have lost most disks. Returns whether it recovered. */

@@ -162,7 +162,9 @@ public record ClusterSnapshot(
         public boolean isUnderReplicated() {
             // No placement says how many voters the registry of a large cluster is still to get.
             int wanted = topic.isEmpty() ? Math.max(wantedReplicas, replicas.size()) : replicas.size();
-            return live.size() < wanted || hasLeader() && voters.able().size() < wanted;
+            // While a group shrinks, its majority still counts the voters that leave.
+            int voting = Math.max(wanted, voters.all().size());
+            return live.size() < wanted || hasLeader() && voters.able().size() < voting;
         }
 
         /** Whether appends and default reads are served. */
