@@ -208,8 +208,13 @@ class RecordStreamTest {
     @Test
     @DisplayName("takes no more records from the node than its client reads, and cuts off a client that reads none")
     void backPressure() throws Exception {
-        // The same limit covers the headers, while a new JVM loads the server's classes.
-        node = new ScriptedNode(Duration.ofSeconds(5), NEVER, NEVER);
+        // The client's time covers its headers too, so the server's classes are loaded first.
+        try (ScriptedNode first = new ScriptedNode()) {
+            first.send(FOLLOW);
+            first.nextCall();
+        }
+        // The cut must come before the two seconds after which a call is cancelled anyway.
+        node = new ScriptedNode(Duration.ofMillis(1_500), NEVER, NEVER);
         Socket client = node.send(FOLLOW);
         var call = node.nextCall();
         ReadResponse large = records(0, 1, "x".repeat(100_000));
