@@ -217,6 +217,10 @@ public final class OperatorRun {
                     "the faults have ended, but %s; the status is %s",
                     whyUnsettled().orElse("nothing moves"),
                     health.sentence());
+            if (clients.present().stream().anyMatch(this::isQuarantined)) {
+                // Such a replica is not scrubbed, so it may have further rot.
+                settledSince = cluster.time.nowMillis();
+            }
             if (millis > GIVE_UP_AFTER_MILLIS && (giveUpRecords() || adoptTheRest())) {
                 since = cluster.time.nowMillis();
             }
@@ -270,16 +274,18 @@ public final class OperatorRun {
                         || health.sentence().contains("node " + node.id() + " has an unknown data directory"));
     }
 
+    private boolean isQuarantined(PartitionClients partition) {
+        return cluster.nodes.stream()
+                .flatMap(node -> node.sources().stream())
+                .flatMap(node -> node.reports().view(partition.partition().groupId()).stream())
+                .anyMatch(view -> view.role() == ClusterView.ReplicaRole.QUARANTINED);
+    }
+
     /** Accepts the loss of rotten records, and recovers groups that have lost most disks. Returns whether it recovered. */
     private boolean giveUpRecords() {
-        for (PartitionClients partition : clients.present()) {
-            if (cluster.nodes.stream()
-                    .flatMap(node -> node.sources().stream())
-                    .flatMap(node -> node.reports().view(partition.partition().groupId()).stream())
-                    .anyMatch(view -> view.role() == ClusterView.ReplicaRole.QUARANTINED)) {
-                commands.acceptLoss(partition.partition());
-            }
-        }
+        clients.present().stream()
+                .filter(this::isQuarantined)
+                .forEach(partition -> commands.acceptLoss(partition.partition()));
         Set<Long> stuck = voters.beyondRepair();
         stuck.removeIf(groupId -> !needsRecovery(groupId));
         if (stuck.isEmpty()) {
