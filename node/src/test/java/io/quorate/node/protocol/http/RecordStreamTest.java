@@ -213,8 +213,8 @@ class RecordStreamTest {
             first.send(FOLLOW);
             first.nextCall();
         }
-        // The cut must come before the two seconds after which a call is cancelled anyway.
-        node = new ScriptedNode(Duration.ofMillis(1_500), NEVER, NEVER);
+        // The cut must come well before the two seconds after which a call is cancelled anyway.
+        node = new ScriptedNode(Duration.ofMillis(500), NEVER, NEVER);
         Socket client = node.send(FOLLOW);
         var call = node.nextCall();
         ReadResponse large = records(0, 1, "x".repeat(100_000));
