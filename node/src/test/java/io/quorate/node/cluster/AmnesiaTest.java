@@ -131,11 +131,11 @@ class AmnesiaTest {
         slow.node(3).start();
         slow.await(
                 "node 3 to learn of its loss",
-                () -> slow.node(3).api().view().metadata().role() == ClusterView.ReplicaRole.FAILED);
+                () -> slow.node(3).api().viewOf("t0").metadata().role() == ClusterView.ReplicaRole.FAILED);
 
         slow.change(new ClusterChange.ReadmitNode(3)).value();
 
-        slow.await(
+        slow.poll(
                 "node 3 to hold its new replicas",
                 () -> slow.node(3).api().view().topics().size() == TOPICS
                         && slow.node(3).api().view().topics().stream()

@@ -85,7 +85,7 @@ class LeadershipTest {
     @DisplayName("a leader that is cut off stops telling writers that it leads")
     void cutOffLeader() {
         TopicPartition partition = partitions().get(0);
-        cluster.await("the preferred leaders lead", this::allLedByPreferred);
+        cluster.poll("the preferred leaders lead", this::allLedByPreferred);
         VirtualNode leader = cluster.leader(partition);
         AppendTarget target = target(leader, partition);
         assertTrue(target.isLed());

@@ -61,7 +61,7 @@ class ManyElectionsTest {
         // Given candidates whose votes wait for disks that hang
         VirtualCluster cluster = VirtualCluster.started(3);
         cluster.create("many", PARTITIONS, 3, 0).value();
-        cluster.await("leaders", () -> led(cluster) == PARTITIONS);
+        cluster.poll("leaders", () -> led(cluster) == PARTITIONS);
         VirtualNode lost = cluster.all().get(0);
         List<VirtualNode> others = cluster.all().subList(1, 3);
         others.forEach(VirtualNode::hangDisk);

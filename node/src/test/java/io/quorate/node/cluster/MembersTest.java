@@ -36,7 +36,7 @@ class MembersTest {
     private static final TopicPartition T0 = new TopicPartition("t", 0);
 
     private static ClusterView.PartitionView partition(VirtualCluster cluster, TopicPartition partition) {
-        return cluster.metadataLeader().api().view().topics().stream()
+        return cluster.metadataLeader().api().topics().stream()
                 .filter(topic -> topic.name().equals(partition.topic()))
                 .findFirst()
                 .orElseThrow()

@@ -49,13 +49,7 @@ class MoveCrashTest {
     }
 
     private ClusterView.PartitionView partition() {
-        return cluster.metadataLeader()
-                .api()
-                .view()
-                .topics()
-                .get(0)
-                .partitions()
-                .get(0);
+        return cluster.metadataLeader().api().topics().get(0).partitions().get(0);
     }
 
     private List<VirtualNode> nodes(Victim victim) {

@@ -153,7 +153,7 @@ class ReplicaCountTest {
         cluster.all().forEach(VirtualNode::start);
         cluster.awaitReady();
 
-        cluster.await("three replicas", () -> allHave(cluster, 3));
+        cluster.poll("three replicas", () -> allHave(cluster, 3));
         assertEachHas(cluster, 1);
     }
 
@@ -167,12 +167,12 @@ class ReplicaCountTest {
         cluster.run(2_000);
 
         setReplicas(cluster, 3).value();
-        cluster.await(
+        cluster.poll(
                 "18 partitions with three replicas",
                 () -> partitions(cluster).stream().filter(isSettledOn(3)).count() == 18);
         cluster.node(1).start();
 
-        cluster.await("three replicas", () -> allHave(cluster, 3));
+        cluster.poll("three replicas", () -> allHave(cluster, 3));
         assertEachHas(cluster, 1);
     }
 

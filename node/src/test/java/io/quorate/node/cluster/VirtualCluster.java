@@ -162,7 +162,7 @@ final class VirtualCluster {
     Answer<ClusterChange.Accepted> change(ClusterChange change) {
         await("a metadata leader that serves", () -> running().stream()
                 .anyMatch(node -> node.api().isReady()
-                        && node.api().view().metadata().role() == ClusterView.ReplicaRole.LEADER
+                        && node.leadsRegistry()
                         && node.api().view().metadata().appliedIndex()
                                 == node.api().view().metadata().lastIndex()));
         Answer<ClusterChange.Accepted> answer = new Answer<>();
@@ -267,6 +267,14 @@ final class VirtualCluster {
         }
     }
 
+    /** Like {@link #await}, but tests the condition only once a tick. For a state that lasts and is costly to read. */
+    void poll(String what, BooleanSupplier condition) {
+        for (int millis = 0; !condition.getAsBoolean(); millis += TICK_MILLIS) {
+            assertTrue(millis < 10_000, () -> "not within 10 s: " + what + "\n" + describe());
+            run(TICK_MILLIS);
+        }
+    }
+
     private void assertNoNodeHasStopped() {
         for (VirtualNode node : nodes.values()) {
             if (node.fatal() != null) {
@@ -327,7 +335,7 @@ final class VirtualCluster {
 
     private Optional<VirtualNode> leaderOfMetadata() {
         return running().stream()
-                .filter(node -> node.api().view().metadata().role() == ClusterView.ReplicaRole.LEADER)
+                .filter(VirtualNode::leadsRegistry)
                 .max((a, b) -> Long.compare(
                         a.api().view().metadata().generation(),
                         b.api().view().metadata().generation()));

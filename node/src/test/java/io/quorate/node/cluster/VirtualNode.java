@@ -7,6 +7,7 @@ import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.node.cluster.report.Sources;
@@ -45,6 +46,9 @@ final class VirtualNode {
 
         /** Background tasks that wait until the test releases them. */
         final List<Runnable> held = new ArrayList<>();
+
+        /** Null until the node is admitted. */
+        Sources sources;
 
         boolean alive = true;
         boolean diskHangs;
@@ -201,6 +205,14 @@ final class VirtualNode {
         return runtime.api();
     }
 
+    /** Costs far less than a view of the cluster, which counts in a condition that is tested after every event. */
+    boolean leadsRegistry() {
+        return isUp()
+                && process.sources != null
+                && !process.sources.withdrawn().getAsBoolean()
+                && process.sources.metadata().view().role() == ClusterView.ReplicaRole.LEADER;
+    }
+
     EventLoop loop() {
         return process;
     }
@@ -231,7 +243,7 @@ final class VirtualNode {
                         observer,
                         onFatal),
                 security);
-        runtime.whenAdmitted(onAdmitted);
+        runtime.whenAdmitted(onAdmitted.andThen(sources -> process.sources = sources));
         runtime.start();
     }
 

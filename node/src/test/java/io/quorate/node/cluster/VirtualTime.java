@@ -2,12 +2,11 @@
 package io.quorate.node.cluster;
 
 import io.quorate.node.seam.Clock;
-import java.util.Comparator;
 import java.util.PriorityQueue;
 
 /** A virtual clock that jumps to the next planned event. Simultaneous events run in the order of planning. */
 final class VirtualTime implements Clock {
-    private static final class Event {
+    private static final class Event implements Comparable<Event> {
         final long atNanos;
         final long number;
         final Runnable task;
@@ -18,10 +17,14 @@ final class VirtualTime implements Clock {
             this.number = number;
             this.task = task;
         }
+
+        @Override
+        public int compareTo(Event other) {
+            return atNanos == other.atNanos ? Long.compare(number, other.number) : Long.compare(atNanos, other.atNanos);
+        }
     }
 
-    private final PriorityQueue<Event> events = new PriorityQueue<>(
-            Comparator.comparingLong((Event event) -> event.atNanos).thenComparingLong(event -> event.number));
+    private final PriorityQueue<Event> events = new PriorityQueue<>();
     private long nowNanos;
     private long planned;
 
