@@ -409,6 +409,8 @@ class GroupsAfterBreakTest {
     @DisplayName("is read and committed by a new coordinator if it is newer than the break, and the leader is dead")
     void deadLeader() {
         recover();
+        // After the restart, the other nodes may have won all elections of coordinators.
+        cluster.awaitLastingLeaders();
         append(SEEN);
         VirtualGroup beside = IntStream.range(0, 100)
                 .mapToObj(number -> new VirtualGroup(cluster, "group-" + number))
