@@ -64,6 +64,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LostMajorityTest {
     private static final Path DATA = Path.of("/data");
     private static final long PRODUCER = 17;
+    private static final int IN_EARLY_ENTRY = 4096 + 100;
 
     private VirtualCluster cluster;
     private TopicPartition orders;
@@ -749,8 +750,13 @@ class LostMajorityTest {
     @DisplayName("takes no damaged log back, and names set-aside in its refusal")
     void damagedSetAside() {
         loseSourceBeforeItIsCopied();
-        for (String file : List.of("0", "1")) {
-            cluster.node(1).disk().plant(DATA.resolve("set-aside/group-0-1/journal/" + file), new byte[8192]);
+        SimulatedDisk disk = cluster.node(1).disk();
+        Path registry = DATA.resolve("set-aside/group-0-1");
+        List<String> journal = disk.list(registry.resolve("journal"));
+        journal.forEach(file -> disk.plant(registry.resolve("journal/" + file), new byte[8192]));
+        // The log has no journal if all its entries had reached the segment. That depends on the order of the flushes.
+        if (journal.isEmpty()) {
+            disk.corrupt(registry.resolve("groups/0/00000000000000000001.log"), IN_EARLY_ENTRY, 1);
         }
 
         String cure = assertThrows(RecoveryRefusedException.class, () -> plan(2, 3, 4, 5))
