@@ -19,6 +19,8 @@ import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.HeartbeatResponse;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -88,6 +90,16 @@ class UnreachedFollowersTest {
     @Test
     @DisplayName("is replaced less and less often if all paths drop packets, and commits once they work again")
     void backsOff() {
+        // A split vote raises the generation too, so only those count in which a leader has sent entries.
+        Set<Long> led = new TreeSet<>();
+        long groupId = marks(leader, orders).groupId();
+        cluster.network().tap((from, message) -> {
+            if (message instanceof PeerMessage.ForGroup sent
+                    && sent.groupId() == groupId
+                    && sent.message() instanceof AppendRequest append) {
+                led.add(append.term());
+            }
+        });
         loseLarge(any -> true);
         for (int second = 0; second < 120; second++) {
             cluster.running().stream()
@@ -96,7 +108,7 @@ class UnreachedFollowersTest {
                     .forEach(node -> send(target(node, orders), RECORD));
             cluster.run(1_000);
         }
-        long changes = generationNow() - generation;
+        int changes = led.size() - 1;
         assertTrue(changes >= 1 && changes <= 5, changes + " changes in two minutes");
 
         loseLarge(sender -> false);
