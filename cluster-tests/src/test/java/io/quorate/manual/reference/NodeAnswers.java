@@ -21,7 +21,7 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 
 /**
- * What running nodes say about themselves.
+ * The answers of running nodes about themselves.
  *
  * @param metrics the scrapes of all nodes, one after the other
  */

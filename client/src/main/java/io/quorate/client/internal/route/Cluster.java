@@ -387,7 +387,7 @@ public final class Cluster {
         }
         boolean newer = heard.generation() > known.generation();
         boolean fills = heard.generation() == known.generation() && known.leaderId() == 0;
-        // A restore can give up a history that had higher generations. Its leader has failed by then, and gets no heir.
+        // A restore can give up a history that had higher generations. Its leader has failed, and has no successor.
         boolean restored = known.leaderId() == 0
                 && heard.leaderId() != 0
                 && Generations.mayBeOfOtherHistories(heard.generation(), known.generation());
