@@ -14,6 +14,9 @@ import java.util.OptionalLong;
  * @param lastGeneration what a reader at the high-water mark names as {@link ReadSpec.From.Offset#lastGeneration}
  * @param breakGeneration the first one after the newest {@linkplain Breaks break} that the log shows; else 0
  * @param mayHaveHoles whether a read may find offsets without a record, so that offsets do not count records
+ * @param floor the records below it come from the base, where one may be gone because a later one below the floor has its
+ *     key. So a read of a whole table must not end below it. 0 without a base
+ * @param horizon the offset after the last tombstone that is removed; 0 if none is
  * @param stalenessMillis the marks cover every record that was acknowledged more than this long before the request, or
  *     before they were taken if the read follows; empty if the replica can prove no bound
  */
@@ -26,12 +29,22 @@ public record Marks(
         long lastGeneration,
         long breakGeneration,
         boolean mayHaveHoles,
+        long floor,
+        long horizon,
         OptionalLong stalenessMillis) {
     public Marks(long lowWatermark, long highWatermark, long generation, int leaderId) {
-        this(lowWatermark, highWatermark, generation, leaderId, 0, 0, 0, false, OptionalLong.empty());
+        this(lowWatermark, highWatermark, generation, leaderId, 0, 0, 0, false, 0, 0, OptionalLong.empty());
     }
 
     public Marks withStaleness(OptionalLong millis) {
+        return with(horizon, millis);
+    }
+
+    public Marks withHorizon(long offset) {
+        return offset == horizon ? this : with(offset, stalenessMillis);
+    }
+
+    private Marks with(long newHorizon, OptionalLong millis) {
         return new Marks(
                 lowWatermark,
                 highWatermark,
@@ -41,6 +54,8 @@ public record Marks(
                 lastGeneration,
                 breakGeneration,
                 mayHaveHoles,
+                floor,
+                newHorizon,
                 millis);
     }
 

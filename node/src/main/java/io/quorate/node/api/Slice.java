@@ -10,8 +10,15 @@ import java.util.List;
  * @param batches committed, in offset order; empty if this part is one hole. The first may start before the offset that
  *     was asked for, and the last may reach beyond the read's end
  * @param nextOffset with these batches, the read has got every record below it; never beyond the read's end
+ * @param lastGeneration if the slice ends in a hole, the {@link ReadSpec.From.Offset#lastGeneration} for {@code
+ *     nextOffset}, since a break may lie in that hole. 0 means the generation of the last record, as usual
+ * @param marks their horizon is the one at which the batches were read
  */
-public record Slice(List<StoredBatch> batches, long nextOffset, Marks marks) {
+public record Slice(List<StoredBatch> batches, long nextOffset, long lastGeneration, Marks marks) {
+    public Slice(List<StoredBatch> batches, long nextOffset, Marks marks) {
+        this(batches, nextOffset, 0, marks);
+    }
+
     /** The size of the batches' payloads. */
     public long payloadBytes() {
         long bytes = 0;

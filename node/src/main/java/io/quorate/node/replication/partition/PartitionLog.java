@@ -130,6 +130,16 @@ public class PartitionLog {
         return machine.nextOffset();
     }
 
+    /** See {@link io.quorate.node.api.Marks#floor}. */
+    protected long floor() {
+        return 0;
+    }
+
+    /** See {@link io.quorate.node.api.Marks#horizon}. */
+    protected long horizon() {
+        return 0;
+    }
+
     /** First index that is on this disk and not trimmed. */
     private long keepFromIndex() {
         return Math.max(machine.keepFromIndex(), heldFromIndex);

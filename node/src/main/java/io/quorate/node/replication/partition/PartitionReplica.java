@@ -142,6 +142,8 @@ public final class PartitionReplica implements ReplicaListener {
                 replica.context().features().isOn(Feature.LAST_GENERATIONS) ? reads.lastGeneration() : 0,
                 reads.breakGeneration(),
                 records.mayHaveHoles(),
+                records.floor(),
+                records.horizon(),
                 OptionalLong.empty());
     }
 
