@@ -57,7 +57,7 @@ class ArchitectureTest {
 
     /** The packages of a node's replication. Each uses only those before it. */
     private static final List<String> REPLICATION =
-            List.of("group", "disk", "replica", "timestamps", "partition", "repair", "hosting");
+            List.of("base", "sweep", "group", "disk", "replica", "timestamps", "partition", "repair", "hosting");
 
     /** The internal packages of the log store. Each uses only those before it. */
     private static final List<String> LOG_STORE = List.of("format", "write", "journal", "recovery", "log", "inspect");

@@ -163,14 +163,18 @@ public record BatchHeader(
         return version == VERSION ? BYTES : Version2Header.BYTES;
     }
 
-    /** Writes this header, checksum included, in front of records that are in place already. Reserved bytes stay 0. */
-    void write(byte[] array) {
+    /**
+     * Writes this header, checksum included, in front of records that are in place already. Reserved bytes stay 0.
+     *
+     * @param holes how many offsets within the batch have no record; only version 2 can have any
+     */
+    void write(byte[] array, int holes) {
         ByteBuffer batch = ByteBuffer.wrap(array, 0, sizeBytes);
         batch.putInt(0, sizeBytes).put(VERSION_AT, (byte) version);
         if (version == VERSION) {
             Version1Header.write(this, batch);
         } else {
-            Version2Header.write(this, batch);
+            Version2Header.write(this, batch, holes);
         }
     }
 }

@@ -243,7 +243,7 @@ public final class RecordBatchBuilder {
                         baseTimestamp,
                         maxTimestamp,
                         version)
-                .write(array);
+                .write(array, 0);
     }
 
     /** Null and empty have the same size. */

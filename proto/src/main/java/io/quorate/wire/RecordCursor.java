@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.wire;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,6 +27,8 @@ public final class RecordCursor {
     private int limit;
 
     private long timestamp;
+    private long timestampDelta;
+    private int fieldsAt;
     private int keyAt;
     private int keyLength;
     private int valueAt;
@@ -64,6 +67,7 @@ public final class RecordCursor {
         readAttributes();
         readTimestamp();
         readOffsetDelta();
+        fieldsAt = position;
         readKeyAndValue();
         skipHeaders();
         if (position != limit) {
@@ -153,6 +157,33 @@ public final class RecordCursor {
         return same;
     }
 
+    /** As it is stored, so also for a record without a timestamp. */
+    long timestampDelta() {
+        return timestampDelta;
+    }
+
+    /** The current record from the length of its key on, as version 2 has it. The buffer may share the batch's array. */
+    ByteBuffer fieldsOfVersion2() {
+        if (version2) {
+            return ByteBuffer.wrap(array, fieldsAt, limit - fieldsAt);
+        }
+        // Each length and the count may need one more byte for their sign.
+        byte[] fields = new byte[limit - fieldsAt + 3 + 2 * headerCount];
+        int size = copyField(keyAt, keyLength, fields, 0);
+        size = copyField(valueAt, valueLength, fields, size);
+        size = Varint.write(fields, size, Varint.zigzag(headerCount));
+        for (int at = headersAt; at < limit; at = afterVarint(at) + lengthAt(at)) {
+            size = copyField(afterVarint(at), lengthAt(at), fields, size);
+        }
+        return ByteBuffer.wrap(fields, 0, size);
+    }
+
+    private int copyField(int at, int length, byte[] target, int targetAt) {
+        int start = Varint.write(target, targetAt, Varint.zigzag(length));
+        System.arraycopy(array, at, target, start, Math.max(0, length));
+        return start + Math.max(0, length);
+    }
+
     private boolean hasSameBytes(int at, int length, RecordCursor other, int otherAt, int otherLength) {
         return length == otherLength
                 && (length <= 0 || Arrays.equals(array, at, at + length, other.array, otherAt, otherAt + length));
@@ -170,6 +201,7 @@ public final class RecordCursor {
 
     private void readTimestamp() throws InvalidBatchException {
         long delta = Varint.unzigzag(readVarint("timestamp", 10));
+        timestampDelta = delta;
         timestamp = header.baseTimestamp() + delta;
         if (version2 && timestamp == Version2Header.ABSENT) {
             timestamp = 0;

@@ -103,12 +103,12 @@ final class Version2Header {
                 BatchHeader.VERSION_2);
     }
 
-    static void write(BatchHeader header, ByteBuffer batch) {
+    static void write(BatchHeader header, ByteBuffer batch, int holes) {
         boolean idempotent = header.producerId() != 0;
         batch.putInt(8, header.sizeBytes() - LENGTH_FROM)
                 .put(16, MAGIC)
                 .putShort(21, (short) header.attributes())
-                .putInt(23, header.recordCount() - 1)
+                .putInt(23, header.recordCount() + holes - 1)
                 .putLong(27, header.baseTimestamp())
                 .putLong(35, header.maxTimestamp())
                 .putLong(43, idempotent ? header.producerId() : ABSENT)

@@ -34,7 +34,7 @@ final class Batches {
     static byte[] around(Compression compression, int count, byte[] records) {
         byte[] batch = new byte[Version2Header.BYTES + records.length];
         System.arraycopy(records, 0, batch, Version2Header.BYTES, records.length);
-        new BatchHeader(batch.length, compression.id, count, 7, 0, 0, 2, 2, BatchHeader.VERSION_2).write(batch);
+        new BatchHeader(batch.length, compression.id, count, 7, 0, 0, 2, 2, BatchHeader.VERSION_2).write(batch, 0);
         return batch;
     }
 

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.base;
+
+import io.quorate.logstore.Snapshot;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.Payload;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The records of a partition below the start of its Raft log: a manifest, and the packs that it names. Every read
+ * verifies its blocks, and throws {@link DamagedBaseException} if one is bad. No file stays open between calls. Any
+ * thread.
+ */
+public record Base(Shelf shelf, Manifest manifest) {
+    private static final String SNAPSHOT_MAGIC = "QRTBSNP\n";
+
+    /** The names of the manifests on a shelf. */
+    public static List<StepName> manifestsOn(Shelf shelf) {
+        return shelf.list().stream()
+                .filter(name -> name.endsWith(Manifest.SUFFIX))
+                .flatMap(name -> StepName.ofFile(name).stream())
+                .sorted()
+                .toList();
+    }
+
+    /** Reads a manifest, and none of its packs. */
+    public static Base open(Shelf shelf, StepName name) {
+        String file = name + Manifest.SUFFIX;
+        Payload content = BlockReader.contentOf(shelf, file);
+        try {
+            return new Base(shelf, Manifest.decode(content));
+        } catch (IllegalArgumentException e) {
+            throw new StorageException(shelf.pathOf(file), "cannot use the manifest", e);
+        }
+    }
+
+    /** A crash may leave several manifests. If one is damaged, nothing tells which is the newest, and this fails. */
+    public static Optional<Base> newestOn(Shelf shelf) {
+        return manifestsOn(shelf).stream()
+                .map(name -> open(shelf, name))
+                .reduce((one, other) -> other.manifest.isNewerThan(one.manifest) ? other : one);
+    }
+
+    // ---- files
+
+    /** Makes the manifest durable. Call it when no file is {@link #missing}. */
+    public void install() {
+        try (BlockWriter out = new BlockWriter(shelf, manifest.file().name())) {
+            out.write(manifest.encode());
+            out.commit();
+        }
+    }
+
+    /** The files that the manifest names, and the shelf lacks. */
+    public List<BaseFile> missing() {
+        Set<String> present = new TreeSet<>(shelf.list());
+        return manifest.files().stream()
+                .filter(file -> !present.contains(file.name()))
+                .toList();
+    }
+
+    /** Deletes all that is not a part of this base. That includes the files of a step or a copy that is under way. */
+    public void deleteOthers() {
+        Set<String> others = new TreeSet<>(shelf.list());
+        others.remove(manifest.file().name());
+        manifest.files().forEach(file -> others.remove(file.name()));
+        shelf.delete(List.copyOf(others));
+    }
+
+    // ---- records
+
+    /**
+     * Reads batches of one pack, from the first one that ends after the offset.
+     *
+     * @param maxBytes in {@link StoredBatch#sizeBytes}; the first batch may be larger
+     * @return empty only if the base has no such batch
+     */
+    public List<StoredBatch> read(long fromOffset, int maxBytes) {
+        List<Pack> packs = manifest.packsAfter(fromOffset);
+        return packs.isEmpty() ? List.of() : PackReader.read(shelf, packs.get(0), fromOffset, maxBytes);
+    }
+
+    /** Finds the first batch that was appended between two times, both included, and returns its first offset. */
+    public OptionalLong findOffset(long appendMillis, long latestMillis) {
+        for (Pack pack : manifest.packs()) {
+            if (pack.maxAppendMillis() >= appendMillis && pack.minAppendMillis() <= latestMillis) {
+                try (PackReader reader = new PackReader(shelf, pack)) {
+                    OptionalLong found = reader.findOffset(appendMillis, latestMillis);
+                    if (found.isPresent()) {
+                        return found;
+                    }
+                }
+            }
+        }
+        return OptionalLong.empty();
+    }
+
+    /** Finds the batch with the newest record of a key. That may be a tombstone, or lie below the low-water mark. */
+    public Optional<StoredBatch> findKey(byte[] key) {
+        KeyHash hash = new KeyHash.Hasher().of(key);
+        for (int i = manifest.packs().size() - 1; i >= 0; i--) {
+            try (PackReader reader = new PackReader(shelf, manifest.packs().get(i))) {
+                Optional<StoredBatch> found =
+                        reader.findKey(hash).filter(batch -> OpenBatch.of(batch).hasKey(key));
+                if (found.isPresent()) {
+                    return found;
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    // ---- the snapshot
+
+    /** Writes a file for {@link Manifest#withSnapshot}. */
+    public static BaseFile putSnapshot(Shelf shelf, StepName step, Snapshot snapshot) {
+        ByteBuffer header = ByteBuffer.allocate(Blocks.HEAD_BYTES + 3 * Long.BYTES + 2 * Integer.BYTES);
+        header.put(Blocks.head(SNAPSHOT_MAGIC));
+        header.putLong(snapshot.last().term()).putLong(snapshot.last().index()).putLong(snapshot.nextOffset());
+        header.putInt(snapshot.state().size()).putInt(snapshot.membership().size());
+        try (BlockWriter out = new BlockWriter(shelf, step + Manifest.SNAPSHOT_SUFFIX)) {
+            out.write(Payload.wrap(header.array()));
+            out.write(snapshot.state());
+            out.write(snapshot.membership());
+            return out.commit();
+        }
+    }
+
+    public Optional<Snapshot> snapshot() {
+        return manifest.snapshot().map(file -> {
+            try (BlockReader reader = new BlockReader(shelf, file.name())) {
+                ByteBuffer in = reader.content(0, Blocks.CONTENT_BYTES, 0)
+                        .asReadOnlyBuffer()
+                        .position(Blocks.HEAD_BYTES);
+                EntryId last = new EntryId(in.getLong(), in.getLong());
+                long nextOffset = in.getLong();
+                int stateBytes = in.getInt();
+                int membershipBytes = in.getInt();
+                return new Snapshot(
+                        last,
+                        nextOffset,
+                        reader.content(in.position(), stateBytes, 0),
+                        reader.content((long) in.position() + stateBytes, membershipBytes, 0));
+            }
+        });
+    }
+}

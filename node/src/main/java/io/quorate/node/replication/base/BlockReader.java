@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.base;
+
+import io.quorate.raft.log.Payload;
+import java.nio.ByteBuffer;
+
+/** Reads and verifies a file of {@link Blocks}. It keeps the content of the blocks that it read last. */
+final class BlockReader implements AutoCloseable {
+    private final Shelf shelf;
+    private final String name;
+    private final Shelf.Download download;
+
+    private byte[] window = {};
+    private long windowFrom;
+    private long windowTo;
+
+    BlockReader(Shelf shelf, String name) {
+        this.shelf = shelf;
+        this.name = name;
+        this.download = shelf.open(name);
+    }
+
+    /** The content of a whole file, with the zeros that fill its last block. */
+    static Payload contentOf(Shelf shelf, String name) {
+        try (BlockReader file = new BlockReader(shelf, name)) {
+            long blocks = Math.max(1, (file.download.size() + Blocks.BYTES - 1) / Blocks.BYTES);
+            return file.content(0, Math.toIntExact(blocks * Blocks.CONTENT_BYTES), 0);
+        }
+    }
+
+    /** Whole blocks, with their CRCs. */
+    byte[] blocks(long position, int length) {
+        byte[] blocks = new byte[length];
+        download.read(ByteBuffer.wrap(blocks), position);
+        int intact = Blocks.intactBytes(name, position, Payload.wrap(blocks));
+        if (intact < length) {
+            throw new DamagedBaseException(shelf.pathOf(name), position + intact, "a block has a wrong CRC", null);
+        }
+        return blocks;
+    }
+
+    /** @param aheadTo if the shelf must be asked, the content up to here is read too, for the next calls */
+    Payload content(long from, int length, long aheadTo) {
+        if (from < windowFrom || from + length > windowTo) {
+            long first = from / Blocks.CONTENT_BYTES;
+            long position = first * Blocks.BYTES;
+            window = blocks(position, Math.toIntExact(Blocks.fileBytes(Math.max(from + length, aheadTo)) - position));
+            int count = window.length / Blocks.BYTES;
+            for (int i = 1; i < count; i++) {
+                System.arraycopy(window, i * Blocks.BYTES, window, i * Blocks.CONTENT_BYTES, Blocks.CONTENT_BYTES);
+            }
+            windowFrom = first * Blocks.CONTENT_BYTES;
+            windowTo = (first + count) * Blocks.CONTENT_BYTES;
+        }
+        return Payload.wrap(window, (int) (from - windowFrom), length);
+    }
+
+    @Override
+    public void close() {
+        download.close();
+    }
+}

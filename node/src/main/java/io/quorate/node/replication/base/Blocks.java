@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.base;
+
+import io.quorate.raft.log.Payload;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.zip.CRC32C;
+
+/**
+ * The layout of every file of a base: blocks of {@value #BYTES} bytes, of which the last four are a CRC. It covers the
+ * file's name, the block's number and the rest of the block. So any range can be verified alone, and a block is valid
+ * only at the place where it was written.
+ *
+ * <p>The <em>content</em> of a file is what is left without the CRCs. It starts with a magic and a version.
+ */
+final class Blocks {
+    static final int BYTES = 4096;
+    static final int CONTENT_BYTES = BYTES - Integer.BYTES;
+
+    /** The size of magic and version. */
+    static final int HEAD_BYTES = 12;
+
+    private static final int VERSION = 1;
+
+    private Blocks() {}
+
+    static long fileBytes(long contentBytes) {
+        return (contentBytes + CONTENT_BYTES - 1) / CONTENT_BYTES * BYTES;
+    }
+
+    static byte[] head(String magic) {
+        return ByteBuffer.allocate(HEAD_BYTES)
+                .put(magic.getBytes(StandardCharsets.US_ASCII))
+                .putInt(VERSION)
+                .array();
+    }
+
+    /** Gives whole blocks their CRCs. The first one is at this position of the file. */
+    static void seal(String name, long position, byte[] blocks, int length) {
+        byte[] seed = name.getBytes(StandardCharsets.UTF_8);
+        for (int at = 0; at < length; at += BYTES) {
+            ByteBuffer.wrap(blocks).putInt(at + CONTENT_BYTES, crc(seed, position + at, blocks, at));
+        }
+    }
+
+    /** The size of the intact blocks before the first other one. */
+    static int intactBytes(String name, long position, Payload blocks) {
+        byte[] seed = name.getBytes(StandardCharsets.UTF_8);
+        ByteBuffer stored = blocks.asReadOnlyBuffer();
+        int at = 0;
+        while (at + BYTES <= blocks.size()
+                && stored.getInt(at + CONTENT_BYTES)
+                        == crc(seed, position + at, blocks.array(), blocks.arrayOffset() + at)) {
+            at += BYTES;
+        }
+        return at;
+    }
+
+    private static int crc(byte[] seed, long position, byte[] blocks, int at) {
+        CRC32C crc = new CRC32C();
+        crc.update(seed);
+        crc.update(ByteBuffer.allocate(Long.BYTES).putLong(position / BYTES).array());
+        crc.update(blocks, at, CONTENT_BYTES);
+        return (int) crc.getValue();
+    }
+}

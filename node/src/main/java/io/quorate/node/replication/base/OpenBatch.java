@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.base;
+
+import io.quorate.node.api.StoredBatch;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchFilter;
+import io.quorate.wire.InvalidBatchException;
+import io.quorate.wire.RecordBatch;
+import io.quorate.wire.RecordCursor;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A batch whose records are decompressed and checked. If one of them is malformed, the whole batch is
+ * <em>undecodable</em>: it shows no records, so compaction keeps it and it replaces nothing.
+ */
+public final class OpenBatch {
+    private final StoredBatch stored;
+    private final @Nullable RecordBatch records;
+
+    private OpenBatch(StoredBatch stored, @Nullable RecordBatch records) {
+        this.stored = stored;
+        this.records = records;
+    }
+
+    /** @throws io.quorate.wire.CodecUnavailableException if this node cannot decompress the batch */
+    public static OpenBatch of(StoredBatch stored) {
+        try {
+            RecordBatch records = stored.open();
+            RecordCursor record = records.cursor();
+            while (record.next()) {
+                // The cursor checks each record that it passes.
+            }
+            return new OpenBatch(stored, records);
+        } catch (InvalidBatchException malformed) {
+            return new OpenBatch(stored, null);
+        }
+    }
+
+    public StoredBatch stored() {
+        return stored;
+    }
+
+    public boolean isDecodable() {
+        return records != null;
+    }
+
+    /** The size that it takes to go through the records. Finding a batch undecodable may have taken long too. */
+    public int workBytes() {
+        return Math.max(stored.sizeBytes(), records == null ? 64 << 10 : records.uncompressedBytes());
+    }
+
+    public void forEach(Consumer<RecordCursor> action) {
+        if (records != null) {
+            for (RecordCursor record = records.cursor(); next(record); ) {
+                action.accept(record);
+            }
+        }
+    }
+
+    boolean hasKey(byte[] key) {
+        BitSet found = new BitSet();
+        forEach(record -> found.set(record.index(), record.hasKey() && Arrays.equals(record.key(), key)));
+        return !found.isEmpty();
+    }
+
+    /**
+     * Keeps the records with these indexes, in as few batches as {@link BatchFilter} can. An untouched batch keeps its
+     * bytes. New ones are decoded again and compared with this one, because a bug here would reach all replicas.
+     */
+    public List<OpenBatch> keep(BitSet indexes) {
+        if (records == null || indexes.cardinality() == stored.recordCount()) {
+            return List.of(this);
+        }
+        List<OpenBatch> kept = new ArrayList<>();
+        RecordCursor original = records.cursor();
+        int[] same = {0};
+        for (BatchFilter.Piece piece : BatchFilter.keep(records, indexes)) {
+            OpenBatch batch = of(new StoredBatch(
+                    piece.baseOffset(),
+                    piece.nextOffset(),
+                    piece.recordCount(),
+                    stored.generation(),
+                    stored.appendTimeMillis(),
+                    Payload.wrap(piece.bytes().array(), 0, piece.bytes().limit())));
+            batch.forEach(record -> same[0] += nextOf(original, indexes) && isSame(record, original) ? 1 : 0);
+            kept.add(batch);
+        }
+        if (same[0] != indexes.cardinality()) {
+            throw new IllegalStateException("the batch at offset " + stored.baseOffset() + " was rewritten wrongly");
+        }
+        return kept;
+    }
+
+    private static boolean isSame(RecordCursor one, RecordCursor other) {
+        return one.offset() == other.offset() && one.timestamp() == other.timestamp() && one.hasSameContent(other);
+    }
+
+    private static boolean nextOf(RecordCursor record, BitSet indexes) {
+        while (next(record)) {
+            if (indexes.get(record.index())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean next(RecordCursor record) {
+        try {
+            return record.next();
+        } catch (InvalidBatchException e) {
+            throw new IllegalStateException("a batch has changed since it was checked", e);
+        }
+    }
+}

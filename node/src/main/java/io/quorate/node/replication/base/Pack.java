@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.base;
+
+import java.nio.ByteBuffer;
+
+/**
+ * A manifest's row for one pack. A pack has at least one batch, and each key at most once. Its content:
+ *
+ * <pre>
+ *   magic, version
+ *   batches    each after a header: offsets, generation, append time
+ *   marks      a sparse index of the batches, by offset and append time
+ *   keys       sorted by their hash; each with the number of its record and the position of its batch
+ * </pre>
+ *
+ * @param part counts the packs of the step, from 0
+ * @param baseOffset of its first record
+ * @param nextOffset after its last record
+ * @param batchBytes the size of the content before the marks
+ * @param firstTombstoneOffset {@link #NO_OFFSET} if it has none
+ * @param firstUndecodableOffset of the first batch whose records are malformed; {@link #NO_OFFSET} if it has none
+ * @param maxRecordMillis no record has a higher timestamp; {@link Long#MAX_VALUE} if a batch is undecodable
+ */
+public record Pack(
+        StepName step,
+        int part,
+        long baseOffset,
+        long nextOffset,
+        long batchBytes,
+        int marks,
+        long records,
+        int keys,
+        long keylessRecords,
+        int tombstones,
+        int undecodableBatches,
+        long firstTombstoneOffset,
+        long firstUndecodableOffset,
+        long minAppendMillis,
+        long maxAppendMillis,
+        long maxRecordMillis) {
+    public static final long NO_OFFSET = Long.MAX_VALUE;
+
+    static final String MAGIC = "QRTPACK\n";
+    static final int ROW_BYTES = StepName.BYTES + 5 * Integer.BYTES + 10 * Long.BYTES;
+    static final int BATCH_HEADER_BYTES = 36;
+    static final int MARK_BYTES = 24;
+    static final int KEY_BYTES = 24;
+
+    /** A mark is set at the first batch that starts this far after the previous mark. */
+    static final int MARK_INTERVAL_BYTES = 16 << 10;
+
+    /** In the last 8 bytes of a key, the position is above this many bits of the record's number. */
+    static final int NUMBER_BITS = 24;
+
+    static String nameOf(StepName step, int part) {
+        return step + "-" + part + ".pack";
+    }
+
+    public String name() {
+        return nameOf(step, part);
+    }
+
+    public BaseFile file() {
+        return new BaseFile(name(), bytes());
+    }
+
+    /** The size of the file. */
+    public long bytes() {
+        return Blocks.fileBytes(positionOfKey(keys));
+    }
+
+    long positionOfMark(int mark) {
+        return batchBytes + (long) mark * MARK_BYTES;
+    }
+
+    long positionOfKey(int key) {
+        return positionOfMark(marks) + (long) key * KEY_BYTES;
+    }
+
+    static Pack read(ByteBuffer in) {
+        return new Pack(
+                StepName.read(in),
+                in.getInt(),
+                in.getLong(),
+                in.getLong(),
+                in.getLong(),
+                in.getInt(),
+                in.getLong(),
+                in.getInt(),
+                in.getLong(),
+                in.getInt(),
+                in.getInt(),
+                in.getLong(),
+                in.getLong(),
+                in.getLong(),
+                in.getLong(),
+                in.getLong());
+    }
+
+    void write(ByteBuffer out) {
+        step.write(out);
+        out.putInt(part).putLong(baseOffset).putLong(nextOffset);
+        out.putLong(batchBytes).putInt(marks).putLong(records).putInt(keys);
+        out.putLong(keylessRecords).putInt(tombstones).putInt(undecodableBatches);
+        out.putLong(firstTombstoneOffset).putLong(firstUndecodableOffset);
+        out.putLong(minAppendMillis).putLong(maxAppendMillis).putLong(maxRecordMillis);
+    }
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.base;
+
+import io.quorate.node.api.StoredBatch;
+import io.quorate.raft.log.LogEntry;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Finds and reads the batches of one {@link Pack}. One thread. */
+final class PackReader implements AutoCloseable {
+    /** An entry of the sparse index. Its time is the highest of the batches from here to the next mark. */
+    record Mark(long position, long baseOffset, long maxAppendMillis) {}
+
+    /** The header of the batch at a position. */
+    record Header(
+            long position, long baseOffset, int offsets, int records, long generation, long appendMillis, int size) {
+        long end() {
+            return position + Pack.BATCH_HEADER_BYTES + size;
+        }
+    }
+
+    /** Hashes are spread evenly, so guessing finds a key in about four steps. Halving bounds the search if they are not. */
+    private static final int MAX_GUESSES = 8;
+
+    private final Pack pack;
+    private final BlockReader file;
+
+    PackReader(Shelf shelf, Pack pack) {
+        this.pack = pack;
+        this.file = new BlockReader(shelf, pack.name());
+    }
+
+    /** See {@link Base#read}. */
+    static List<StoredBatch> read(Shelf shelf, Pack pack, long fromOffset, int maxBytes) {
+        try (PackReader reader = new PackReader(shelf, pack)) {
+            return reader.read(fromOffset, maxBytes);
+        }
+    }
+
+    private List<StoredBatch> read(long fromOffset, int maxBytes) {
+        long position = positionBefore(fromOffset);
+        long aheadTo = Math.min(pack.batchBytes(), position + Pack.MARK_INTERVAL_BYTES + maxBytes);
+        List<StoredBatch> batches = new ArrayList<>();
+        long bytes = 0;
+        while (position < pack.batchBytes()) {
+            Header header = header(position, aheadTo);
+            if (header.baseOffset() + header.offsets() > fromOffset) {
+                bytes += header.size() + LogEntry.OVERHEAD_BYTES;
+                if (bytes > maxBytes && !batches.isEmpty()) {
+                    break;
+                }
+                batches.add(batch(header));
+            }
+            position = header.end();
+        }
+        return batches;
+    }
+
+    /** The position of the last mark at or before the offset. */
+    private long positionBefore(long offset) {
+        long position = Blocks.HEAD_BYTES;
+        int low = 1;
+        for (int high = offset <= pack.baseOffset() ? 0 : pack.marks(); low < high; ) {
+            int middle = (low + high) >>> 1;
+            Mark mark = mark(middle);
+            if (mark.baseOffset() <= offset) {
+                position = mark.position();
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return position;
+    }
+
+    /** See {@link Base#findOffset}. A leader with a wrong clock may have put times out of order. */
+    OptionalLong findOffset(long appendMillis, long latestMillis) {
+        for (int i = 0; i < pack.marks(); i++) {
+            Mark mark = mark(i);
+            long end = Math.min(pack.batchBytes(), mark.position() + Pack.MARK_INTERVAL_BYTES);
+            for (long position = mark.position(); mark.maxAppendMillis() >= appendMillis && position < end; ) {
+                Header header = header(position, end);
+                if (header.appendMillis() >= appendMillis && header.appendMillis() <= latestMillis) {
+                    return OptionalLong.of(header.baseOffset());
+                }
+                position = header.end();
+            }
+        }
+        return OptionalLong.empty();
+    }
+
+    /** The batch that has a record with this hash. */
+    Optional<StoredBatch> findKey(KeyHash hash) {
+        int low = 0;
+        int high = pack.keys() - 1;
+        // The first 32 bits of the hashes are enough for a guess.
+        long lowStart = 0;
+        long highStart = 1L << 32;
+        for (int step = 0; low <= high; step++) {
+            double share = step < MAX_GUESSES ? ((hash.high() >>> 32) - lowStart) / (highStart - lowStart + 1.0) : 0.5;
+            int at = low + (int) (share * (high - low + 1));
+            ByteBuffer key =
+                    file.content(pack.positionOfKey(at), Pack.KEY_BYTES, 0).asReadOnlyBuffer();
+            int order = KeyHash.compare(key.getLong(), key.getLong(), hash.high(), hash.low());
+            if (order == 0) {
+                return Optional.of(batch(header(key.getLong() >>> Pack.NUMBER_BITS, 0)));
+            } else if (order < 0) {
+                low = at + 1;
+                lowStart = key.getLong(0) >>> 32;
+            } else {
+                high = at - 1;
+                highStart = key.getLong(0) >>> 32;
+            }
+        }
+        return Optional.empty();
+    }
+
+    Mark mark(int number) {
+        ByteBuffer in =
+                file.content(pack.positionOfMark(number), Pack.MARK_BYTES, 0).asReadOnlyBuffer();
+        return new Mark(in.getLong(), in.getLong(), in.getLong());
+    }
+
+    Header header(long position, long aheadTo) {
+        ByteBuffer in = file.content(position, Pack.BATCH_HEADER_BYTES, aheadTo).asReadOnlyBuffer();
+        return new Header(position, in.getLong(), in.getInt(), in.getInt(), in.getLong(), in.getLong(), in.getInt());
+    }
+
+    StoredBatch batch(Header header) {
+        return new StoredBatch(
+                header.baseOffset(),
+                header.baseOffset() + header.offsets(),
+                header.records(),
+                header.generation(),
+                header.appendMillis(),
+                file.content(header.position() + Pack.BATCH_HEADER_BYTES, header.size(), 0));
+    }
+
+    @Override
+    public void close() {
+        file.close();
+    }
+}

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.base;
+
+import io.quorate.node.api.StoredBatch;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.RecordCursor;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes one {@link Pack}. It takes the index and the counts from the batches themselves. At the end it reads the file
+ * as any reader would, and compares it with what it was given. One thread at a time.
+ */
+public final class PackWriter implements AutoCloseable {
+    private final Shelf shelf;
+    private final StepName step;
+    private final int part;
+    private final BlockWriter out;
+    private final KeyHash.Hasher hasher = new KeyHash.Hasher();
+    private final KeyTable keys = new KeyTable();
+    private final List<PackReader.Mark> marks = new ArrayList<>();
+    private final ByteBuffer fields = ByteBuffer.allocate(Pack.BATCH_HEADER_BYTES);
+
+    private long nextOffset;
+    private long records;
+    private long keylessRecords;
+    private int tombstones;
+    private int undecodableBatches;
+    private long firstTombstoneOffset = Pack.NO_OFFSET;
+    private long firstUndecodableOffset = Pack.NO_OFFSET;
+    private long minAppendMillis = Long.MAX_VALUE;
+    private long maxAppendMillis = Long.MIN_VALUE;
+    private long maxRecordMillis = -1;
+
+    /** Sums up each batch and key that was added, less each that was read back. */
+    private long difference;
+
+    private @Nullable Pack written;
+    private long checkedOffset;
+
+    public PackWriter(Shelf shelf, StepName step, int part) {
+        this.shelf = shelf;
+        this.step = step;
+        this.part = part;
+        this.out = new BlockWriter(shelf, Pack.nameOf(step, part));
+        out.write(Payload.wrap(Blocks.head(Pack.MAGIC)));
+    }
+
+    public long batchBytes() {
+        return out.contentBytes();
+    }
+
+    public int keys() {
+        return keys.size();
+    }
+
+    /** Adds a batch after all earlier ones. None of its keys may be in the pack already. */
+    public void add(OpenBatch open) {
+        StoredBatch batch = open.stored();
+        if (batch.baseOffset() < nextOffset) {
+            throw new IllegalStateException("a batch at offset " + batch.baseOffset() + " cannot follow " + nextOffset);
+        }
+        long position = out.contentBytes();
+        mark(position, batch);
+        fields.putLong(batch.baseOffset()).putInt(Math.toIntExact(batch.nextOffset() - batch.baseOffset()));
+        fields.putInt(batch.recordCount()).putLong(batch.generation()).putLong(batch.appendTimeMillis());
+        fields.putInt(batch.payload().size());
+        writeFields();
+        out.write(batch.payload());
+
+        difference += digest(batch);
+        nextOffset = batch.nextOffset();
+        records += batch.recordCount();
+        minAppendMillis = Math.min(minAppendMillis, batch.appendTimeMillis());
+        maxAppendMillis = Math.max(maxAppendMillis, batch.appendTimeMillis());
+        open.forEach(record -> note(record, position));
+        if (!open.isDecodable()) {
+            undecodableBatches++;
+            firstUndecodableOffset = Math.min(firstUndecodableOffset, batch.baseOffset());
+            maxRecordMillis = Long.MAX_VALUE;
+        }
+    }
+
+    private void mark(long position, StoredBatch batch) {
+        PackReader.Mark last = marks.isEmpty() ? null : marks.get(marks.size() - 1);
+        if (last == null || position - last.position() >= Pack.MARK_INTERVAL_BYTES) {
+            marks.add(new PackReader.Mark(position, batch.baseOffset(), batch.appendTimeMillis()));
+        } else if (batch.appendTimeMillis() > last.maxAppendMillis()) {
+            marks.set(
+                    marks.size() - 1,
+                    new PackReader.Mark(last.position(), last.baseOffset(), batch.appendTimeMillis()));
+        }
+    }
+
+    private void note(RecordCursor record, long position) {
+        maxRecordMillis = Math.max(maxRecordMillis, record.timestamp());
+        if (!record.hasKey()) {
+            keylessRecords++;
+            return;
+        }
+        KeyHash hash = hasher.of(record.key());
+        difference += digest(hash, keys.size(), position);
+        keys.add(hash, position);
+        if (!record.hasValue()) {
+            tombstones++;
+            firstTombstoneOffset = Math.min(firstTombstoneOffset, record.offset());
+        }
+    }
+
+    /**
+     * Does the next piece of the work after the last batch, until {@link #finished} has the row. The pieces are: writing
+     * and checking the indexes, then checking batches.
+     *
+     * @return the bytes that it has read and written
+     */
+    public long finishPiece(int pieceBytes) {
+        if (written == null) {
+            written = writeIndexes();
+            checkKeys(written);
+            return 2 * (written.positionOfKey(written.keys()) - written.batchBytes());
+        }
+        List<StoredBatch> batches = PackReader.read(shelf, written, checkedOffset, pieceBytes);
+        check(!batches.isEmpty());
+        long bytes = 0;
+        for (StoredBatch batch : batches) {
+            difference -= digest(batch);
+            bytes += batch.sizeBytes();
+            checkedOffset = batch.nextOffset();
+        }
+        check(checkedOffset < nextOffset || difference == 0);
+        return bytes;
+    }
+
+    /** The row, once the pack is durable and checked. */
+    public Optional<Pack> finished() {
+        return Optional.ofNullable(written).filter(pack -> checkedOffset == pack.nextOffset());
+    }
+
+    private Pack writeIndexes() {
+        long batchBytes = out.contentBytes();
+        for (PackReader.Mark mark : marks) {
+            fields.putLong(mark.position()).putLong(mark.baseOffset()).putLong(mark.maxAppendMillis());
+            writeFields();
+        }
+        for (int number : keys.sorted()) {
+            KeyHash hash = keys.hash(number);
+            fields.putLong(hash.high()).putLong(hash.low()).putLong(keys.position(number) << Pack.NUMBER_BITS | number);
+            writeFields();
+        }
+        out.commit();
+        return new Pack(
+                step,
+                part,
+                marks.get(0).baseOffset(),
+                nextOffset,
+                batchBytes,
+                marks.size(),
+                records,
+                keys.size(),
+                keylessRecords,
+                tombstones,
+                undecodableBatches,
+                firstTombstoneOffset,
+                firstUndecodableOffset,
+                minAppendMillis,
+                maxAppendMillis,
+                maxRecordMillis);
+    }
+
+    private void writeFields() {
+        out.write(fields.array(), 0, fields.position());
+        fields.clear();
+    }
+
+    private void checkKeys(Pack pack) {
+        KeyHash previous = null;
+        for (KeyCursor key = new KeyCursor(shelf, pack); key.next(); ) {
+            KeyHash hash = key.hash();
+            check(previous == null || KeyHash.compare(previous.high(), previous.low(), hash.high(), hash.low()) < 0);
+            difference -= digest(hash, key.number(), key.position());
+            previous = hash;
+        }
+    }
+
+    private void check(boolean isAsGiven) {
+        if (!isAsGiven) {
+            throw new IllegalStateException(
+                    shelf.pathOf(Pack.nameOf(step, part)) + " differs from its input, or has a key twice");
+        }
+    }
+
+    private static long digest(KeyHash hash, int number, long position) {
+        return (hash.high() + number) * ((hash.low() + 2 * position) | 1);
+    }
+
+    private static long digest(StoredBatch batch) {
+        CRC32C crc = new CRC32C();
+        crc.update(
+                batch.payload().array(),
+                batch.payload().arrayOffset(),
+                batch.payload().size());
+        long digest = crc.getValue();
+        for (long field : new long[] {
+            batch.baseOffset(), batch.nextOffset(), batch.recordCount(), batch.generation(), batch.appendTimeMillis()
+        }) {
+            digest = Long.rotateLeft(digest ^ field, 29) * 0x9E3779B97F4A7C15L;
+        }
+        return digest;
+    }
+
+    /** Discards a file that is not written to its end. */
+    @Override
+    public void close() {
+        out.close();
+    }
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.sweep;
+
+import io.quorate.node.replication.base.Manifest;
+
+/**
+ * Writes new packs for the next manifest. The work comes in pieces, so that the caller can pace and cancel it. After an
+ * exception a step can only be closed. One thread at a time.
+ */
+public interface Step extends AutoCloseable {
+    /** Does the next piece of the work, and returns the bytes that it has read and written. Blocks. */
+    long work();
+
+    /** Whether the new packs are durable, and checked against their input. */
+    boolean isDone();
+
+    /** Puts the packs of a step that is done into a manifest. */
+    Manifest applyTo(Manifest manifest);
+
+    /** Cancels the step if it is not done. Packs that it has finished stay on the shelf. */
+    @Override
+    void close();
+}
