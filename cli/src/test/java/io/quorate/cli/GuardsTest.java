@@ -235,6 +235,9 @@ class GuardsTest {
             strings = {
                 "topic alter %-compact --retention 1d --retention-bytes 1KiB",
                 "topic alter %-compact --set cleanup.policy=delete --retention 0",
+                "topic alter %-compact --set delete.retention.ms=0",
+                "topic alter %-compacted --set min.compaction.lag.ms=31d",
+                "topic alter %-compacted --set compaction=off",
                 "topic alter % --partitions 2 --replicas 2",
                 "topic trim %@0",
                 "group reset % %@4"
@@ -283,13 +286,22 @@ class GuardsTest {
         return GuardTable.rows("verb").stream().filter(row -> row.guard().equals(guard));
     }
 
-    /** Makes the topic and the group of a trial. Its topic "%-compact" has a retention that only its policy holds off. */
+    /**
+     * Makes the topic and the group of a trial. Its topic "%-compact" has a retention that only its policy holds off.
+     * Its topic "%-compacted" is compacted, with a minimum lag of 30 days.
+     */
     private static String fixture(String trial) {
         String name = "t" + ++topics;
-        boolean compact = trial.contains("%-compact");
-        String topic = compact ? name + "-compact" : name;
-        TopicOptions spared = TopicOptions.NONE.withSettings(Map.of("cleanup.policy", "compact", "retention.ms", "1"));
-        TopicInfo created = client.admin().createTopic(topic, 1, 3, compact ? spared : TopicOptions.NONE);
+        String kind = trial.contains("%-compacted") ? "-compacted" : trial.contains("%-compact") ? "-compact" : "";
+        String topic = name + kind;
+        Map<String, String> settings =
+                switch (kind) {
+                    case "-compact" -> Map.of("cleanup.policy", "compact", "retention.ms", "1");
+                    case "-compacted" ->
+                        Map.of("cleanup.policy", "compact", "compaction", "on", "min.compaction.lag.ms", "30d");
+                    default -> Map.of();
+                };
+        TopicInfo created = client.admin().createTopic(topic, 1, 3, TopicOptions.NONE.withSettings(settings));
         String lines = ("x".repeat(RECORD_BYTES) + "\n").repeat(RECORDS);
         Ran appended = run(cli().withInput(lines), "append % --compression none", topic);
         assertEquals(ExitCode.OK, appended.exitCode(), appended.err());

@@ -105,11 +105,26 @@ class VerbsOnOneNodeTest {
         assertTrue(altered.out().contains("kept for ever"), altered.out() + altered.err());
         String listed = cli().run("topic", "describe", "kept", "--settings").out();
         for (String line : List.of(
-                "cleanup.policy\tcompact\ttopic\tevery record is kept; nothing is compacted\n",
+                "cleanup.policy\tcompact\ttopic\tevery record is kept; compaction is off\n",
                 "retention.ms\t1000\ttopic\twithout effect while cleanup.policy is compact\n",
-                "segment.ms\t5\ttopic\twithout effect\n")) {
+                "segment.ms\t5\ttopic\twithout effect while compaction is off\n")) {
             assertTrue(listed.contains(line), listed);
         }
+    }
+
+    @Test
+    @DisplayName("create a compacted topic with one flag, whose retention applies if one is given")
+    void compact() {
+        Ran created = cli().run("topic", "create", "table", "--compact");
+        cli().run("topic", "create", "window", "--compact", "--retention", "7d");
+        cli().run("topic", "create", "log");
+
+        assertEquals(new Ran(0, "created topic table: 1 partition × 1 replica, compacted\n", ""), created);
+        assertTrue(cli().run("topic", "list").out().contains("\tcompacted, kept for 7 d\n"));
+        assertTrue(cli().run("topic", "describe", "table", "--settings").out().contains("delete.retention.ms"));
+        assertFalse(cli().run("topic", "describe", "log", "--settings").out().contains("compaction"));
+        assertTrue(cli().run("topic", "create", "log", "--compact", "--if-missing").err().contains("is not compacted"));
+        assertEquals(2, cli().run("topic", "create", "both", "--compact", "--set", "compaction=off").exitCode());
     }
 
     @Test

@@ -316,7 +316,7 @@ public final class ApiRights {
         add("alter_configs topic orders", setConfig(TOPIC_RESOURCE, TOPIC, "max.message.bytes"));
         add(
                 "alter_configs topic orders, delete topic orders",
-                "of the retention or `cleanup.policy`",
+                "of a setting that can delete records",
                 setConfig(TOPIC_RESOURCE, TOPIC, "retention.ms").setValidateOnly(true));
         add("alter_configs cluster", "of the default broker", setConfig(BROKER_RESOURCE, "", "num.partitions"));
     }

@@ -100,6 +100,29 @@ class ConfigRightsTest {
     }
 
     @Test
+    @DisplayName("needs the right to delete for the lags and the tombstones' retention only once the topic is compacted")
+    void lagsOfCompaction() throws Exception {
+        var operator = kafka.cluster.client().admin();
+        operator.createTopic("lags", 1, 1, TopicOptions.NONE.withSetting("cleanup.policy", "compact"));
+        kafka.security.createUser(NewUser.named("lagger"));
+        kafka.security.addRules(List.of(Rule.allow("lagger", Operation.ALTER_CONFIGS, Resource.topic("lags"))));
+        List<String> names = List.of("min.compaction.lag.ms", "max.compaction.lag.ms", "delete.retention.ms");
+
+        try (Admin lagger = kafka.adminAs("lagger")) {
+            for (String name : names) {
+                alter(lagger, "lags", false, op(OpType.SET, name, "2000")).get();
+            }
+            operator.alterTopic("lags", 0, 0, TopicOptions.NONE.withSetting("compaction", "on"));
+
+            for (String name : names) {
+                assertRefused(Errors.TOPIC_AUTHORIZATION_FAILED, alter(lagger, "lags", true, op(OpType.SET, name, "1")));
+                assertRefused(Errors.TOPIC_AUTHORIZATION_FAILED, alter(lagger, "lags", false, op(OpType.SET, name, "1")));
+            }
+            alter(lagger, "lags", false, op(OpType.SET, "min.cleanable.dirty.ratio", "0.1")).get();
+        }
+    }
+
+    @Test
     @DisplayName("is delayed and not refused if it deletes records faster than its quota allows, and is audited")
     void overQuota() throws Exception {
         kafka.cluster.createTopic("purged", 12);

@@ -24,6 +24,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.ListConfigResourcesOptions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -135,7 +136,7 @@ class ConfigsTest {
         assertEquals(written, setOn(topic));
         ConfigEntry segment = describe(topic).get("segment.bytes");
         assertEquals(ConfigEntry.ConfigType.INT, segment.type());
-        assertEquals("Stored and returned, without effect.", segment.documentation());
+        assertTrue(segment.documentation().startsWith("In a compacted topic: "));
         assertEquals(
                 List.of("DYNAMIC_TOPIC_CONFIG 52428800", "DEFAULT_CONFIG 1073741824"),
                 segment.synonyms().stream()
@@ -160,6 +161,38 @@ class ConfigsTest {
         assertEquals(Map.of("cleanup.policy", "compact"), setOn(topic));
         alter(topic, op(OpType.DELETE, "cleanup.policy", null)).get();
         assertEquals(Map.of(), setOn(topic));
+    }
+
+    private static String compactionOf(String topic) {
+        return cluster.client().admin().describeTopic(topic).settings().getOrDefault("compaction", "off");
+    }
+
+    private static ConfigResource createCompact(String name) throws Exception {
+        admin.createTopics(List.of(new NewTopic(name, 1, (short) 1).configs(Map.of("cleanup.policy", "compact"))))
+                .all()
+                .get();
+        return new ConfigResource(ConfigResource.Type.TOPIC, name);
+    }
+
+    @Test
+    @DisplayName("switch compaction on with the policy compact while log.cleaner.enable is true, and never show or reset it")
+    void compaction() throws Exception {
+        AlterConfigOp compact = op(OpType.SET, "cleanup.policy", "compact");
+        ConfigResource created = createCompact("created");
+        alter(newTopic("altered"), compact).get();
+        alter(CLUSTER, op(OpType.SET, "log.cleaner.enable", "false")).get();
+        ConfigResource uncleaned = createCompact("uncleaned");
+        alter(CLUSTER, op(OpType.DELETE, "log.cleaner.enable", null)).get();
+
+        alter(uncleaned, compact).get();
+        alter(created, op(OpType.DELETE, "cleanup.policy", null)).get();
+
+        assertEquals(
+                List.of("on", "on", "off"),
+                List.of(compactionOf("created"), compactionOf("altered"), compactionOf("uncleaned")));
+        assertEquals(Map.of(), setOn(created));
+        assertRefused(Errors.INVALID_CONFIG, alter(uncleaned, op(OpType.SET, "compaction", "on")));
+        assertTrue(describe(uncleaned).get("cleanup.policy").documentation().endsWith("compaction is off."));
     }
 
     @Test

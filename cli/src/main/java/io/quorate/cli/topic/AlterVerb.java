@@ -93,6 +93,7 @@ final class AlterVerb extends ClientVerb {
         TopicPrice price = new TopicPrice(client, name, timeout());
         List<String> sentences = new ArrayList<>();
         price.ofSettings(settings.options(), this::sizes).ifPresent(sentences::add);
+        price.ofCompaction(settings.options()).ifPresent(sentences::add);
         if (replicas != null) {
             price.ofReplicas(replicas).ifPresent(sentences::add);
         }

@@ -38,6 +38,11 @@ final class CreateVerb extends ClientVerb {
     @Option(names = "--if-missing", description = "Exit with 0 when the topic is already there.")
     private boolean ifMissing;
 
+    @Option(
+            names = "--compact",
+            description = "Keep only the last record of each key. A retention, if you give one, applies too.")
+    private boolean compact;
+
     @Mixin
     private SettingOptions settings = new SettingOptions();
 
@@ -58,13 +63,16 @@ final class CreateVerb extends ClientVerb {
             TopicInfo topic;
             String done = "created topic ";
             try {
-                topic = client.admin().createTopic(name, partitions, replicas, settings.options());
+                topic = client.admin().createTopic(name, partitions, replicas, compact ? settings.compacted() : settings.options());
             } catch (QuorateException e) {
                 if (!ifMissing || !e.reason().equals("TOPIC_EXISTS")) {
                     throw e;
                 }
                 topic = client.admin().describeTopic(name);
                 done = "there already is topic ";
+                if (compact && !TopicOutput.settingsOf(topic).isCompacted()) {
+                    terminal().error("it is not compacted, and stays as it is");
+                }
                 if (partitions > topic.partitions().size()) {
                     terminal()
                             .error(terminal()
@@ -77,7 +85,8 @@ final class CreateVerb extends ClientVerb {
             output.printChange(
                     terminal(),
                     done + topic.name() + ": " + count + (count == 1 ? " partition × " : " partitions × ")
-                            + topic.replicationFactor() + (topic.replicationFactor() == 1 ? " replica" : " replicas"),
+                            + topic.replicationFactor() + (topic.replicationFactor() == 1 ? " replica" : " replicas")
+                            + TopicOutput.compaction(topic),
                     topic);
         }
         return ExitCode.OK;

@@ -7,6 +7,7 @@ import io.quorate.cli.base.LongSizes;
 import io.quorate.cli.base.Sizes;
 import io.quorate.cli.output.Terminal;
 import io.quorate.client.TopicOptions;
+import io.quorate.node.api.TopicSetting;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -96,6 +97,24 @@ final class SettingOptions {
                 Optional.ofNullable(retention),
                 retentionBytes == null ? OptionalLong.empty() : OptionalLong.of(retentionBytes.bytes()),
                 byName());
+    }
+
+    /** Returns the options with the two settings that make a topic compacted. */
+    TopicOptions compacted() {
+        Map<String, String> byName = byName();
+        boolean hasRetention = (retention != null && !retention.isZero())
+                || (retentionBytes != null && retentionBytes.bytes() > 0)
+                || byName.containsKey(TopicSetting.RETENTION_MS.name())
+                || byName.containsKey(TopicSetting.RETENTION_BYTES.name());
+        String policy = byName.computeIfAbsent(
+                TopicSetting.CLEANUP_POLICY.name(), name -> hasRetention ? "compact,delete" : "compact");
+        String compaction = byName.computeIfAbsent(TopicSetting.COMPACTION.name(), name -> "on");
+        if (!policy.contains("compact") || !compaction.equals("on")) {
+            throw CliException.usage(
+                    "--compact contradicts cleanup.policy=" + policy + " with compaction=" + compaction,
+                    "leave out --compact or the --set");
+        }
+        return options().withSettings(byName);
     }
 
     private Map<String, String> byName() {

@@ -9,6 +9,7 @@ import io.quorate.cli.output.TableOutput;
 import io.quorate.cli.output.Terminal;
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.Admin.TopicInfo;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.text.ByteSize;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -117,14 +118,28 @@ final class TopicOutput {
         terminal.println(format.isJson() ? Json.write(json(topic)) : sentence);
     }
 
-    /** Describes the retention, for example "kept for ever" or "kept for 7 d or down to 1GiB". */
+    static TopicSettings settingsOf(TopicInfo topic) {
+        return new TopicSettings(topic.settings(), Map.of());
+    }
+
+    /** Returns the end of a sentence about a topic; empty unless its policy has {@code compact}. */
+    static String compaction(TopicInfo topic) {
+        TopicSettings settings = settingsOf(topic);
+        if (!settings.asksForCompaction()) {
+            return "";
+        }
+        return settings.isCompacted() ? ", compacted" : "; compaction is off";
+    }
+
+    /** Describes the retention, for example "kept for ever" or "compacted, kept for 7 d or down to 1GiB". */
     static String retention(TopicInfo topic) {
+        TopicSettings settings = settingsOf(topic);
         boolean byAge = !topic.retention().isZero();
         boolean bySize = topic.retentionBytes() > 0;
-        if ((!byAge && !bySize) || "compact".equals(topic.settings().get("cleanup.policy"))) {
-            return "kept for ever";
+        if ((!byAge && !bySize) || settings.isOnlyCompact()) {
+            return settings.isCompacted() ? "compacted" : "kept for ever";
         }
-        return "kept " + (byAge ? "for " + age(topic.retention()) : "")
+        return (settings.isCompacted() ? "compacted, kept " : "kept ") + (byAge ? "for " + age(topic.retention()) : "")
                 + (byAge && bySize ? " or " : "")
                 + (bySize ? "down to " + ByteSize.formatWithUnit(topic.retentionBytes()) : "");
     }

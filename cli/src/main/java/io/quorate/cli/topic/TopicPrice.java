@@ -8,6 +8,7 @@ import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.AsyncAdmin;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.TopicOptions;
+import io.quorate.node.api.Compaction;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
@@ -94,9 +95,7 @@ final class TopicPrice {
      * @param sizes gets the bytes of each partition that reports them
      */
     Optional<String> ofSettings(TopicOptions change, Supplier<Map<Integer, Long>> sizes) {
-        TopicSettings present = new TopicSettings(topic.settings(), Map.of())
-                .with(TopicSetting.RETENTION_MS, topic.retention().toMillis())
-                .with(TopicSetting.RETENTION_BYTES, topic.retentionBytes());
+        TopicSettings present = present();
         TopicSettings next = changed(present, change);
         long millis = stricter(TopicSetting.RETENTION_MS, present, next);
         long bytes = stricter(TopicSetting.RETENTION_BYTES, present, next);
@@ -119,7 +118,7 @@ final class TopicPrice {
                     sizes.get(),
                     (size, tail) -> size <= bytes ? 0 : Math.round(records(tail) * (1 - (double) bytes / size)));
         }
-        String limits = (millis > 0 ? TimeSpan.format(Duration.ofMillis(millis)) : "")
+        String limits = (millis > 0 ? span(millis) : "")
                 + (millis > 0 && bytes > 0 ? " and " : "")
                 + (bytes > 0 ? ByteSize.formatWithUnit(bytes) + " in each partition" : "");
         long sum = deleted.values().stream().mapToLong(Long::longValue).sum();
@@ -136,6 +135,43 @@ final class TopicPrice {
                 + String.format(Locale.ROOT, "%,d", sum) + " of the " + count(records(tails), "record") + " of "
                 + topic.name() + " now, for good"
                 + (doubt.isEmpty() ? "; only whole files of the log go, so it may be fewer, or none" : doubt));
+    }
+
+    /** Empty unless compaction starts, or may remove records earlier than it does now. */
+    Optional<String> ofCompaction(TopicOptions change) {
+        Optional<Compaction> before = present().compaction();
+        return changed(present(), change).compaction().flatMap(after -> {
+            String limits = (after.minLagMillis() == 0 ? "" : " once they are " + span(after.minLagMillis()) + " old")
+                    + ", and tombstones "
+                    + (after.deleteRetentionMillis() == 0 ? "right after" : span(after.deleteRetentionMillis()) + " later");
+            if (before.isPresent()) {
+                return isEarlier(after, before.get())
+                        ? Optional.of("compaction then deletes records of " + topic.name()
+                                + " earlier, for good: replaced ones" + limits)
+                        : Optional.empty();
+            }
+            Map<Integer, TailInfo> tails = tails();
+            return Optional.of("compaction keeps only the last record of each key among the "
+                    + count(records(tails), "record") + " of " + topic.name() + ": it deletes the others for good"
+                    + limits + notCounted(tails.keySet())
+                    + ". Quorate's clients of earlier releases cannot read the topic then");
+        });
+    }
+
+    private static boolean isEarlier(Compaction after, Compaction before) {
+        return after.minLagMillis() < before.minLagMillis()
+                || after.maxLagMillis() < before.maxLagMillis()
+                || after.deleteRetentionMillis() < before.deleteRetentionMillis();
+    }
+
+    private static String span(long millis) {
+        return TimeSpan.format(Duration.ofMillis(millis));
+    }
+
+    private TopicSettings present() {
+        return TopicOutput.settingsOf(topic)
+                .with(TopicSetting.RETENTION_MS, topic.retention().toMillis())
+                .with(TopicSetting.RETENTION_BYTES, topic.retentionBytes());
     }
 
     /** The number of records that one limit deletes in a partition, given what was measured there. */

@@ -7,7 +7,6 @@ import io.quorate.node.api.ClusterSettings;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.config.ConfigKeys;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -37,7 +36,11 @@ final class Settings {
                                 code(row.name()),
                                 row.orElse().toString(),
                                 Markdown.ofPlain(row.type().limits()),
-                                code(row.right().name().toLowerCase(Locale.ROOT)),
+                                switch (row.right()) {
+                                    case ALTER -> code("alter");
+                                    case DELETE -> code("delete");
+                                    case DELETE_IF_COMPACTED -> code("delete") + " if compacted";
+                                },
                                 Integer.toString(row.feature().level()),
                                 row.description())));
     }
@@ -51,7 +54,7 @@ final class Settings {
     }
 
     static String ofCluster() {
-        ClusterSettings unset = new ClusterSettings(Map.of(), USUAL_REPLICATION_FACTOR);
+        ClusterSettings unset = new ClusterSettings(Map.of(), USUAL_REPLICATION_FACTOR, false);
         return Markdown.table(
                 List.of("name", "default", "values", "meaning"),
                 ClusterSettings.ALL.stream()

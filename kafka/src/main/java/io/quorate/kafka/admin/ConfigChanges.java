@@ -138,12 +138,13 @@ record ConfigChanges(Protocol.Host host) {
     private Result<Call> plan(Grant grant, Topology topology, Part part, boolean validateOnly) {
         ConfigResource resource = part.resource();
         if (resource.type() == ConfigResource.TOPIC) {
-            return unless(grant.whyNot(Actions.alterTopic(resource.name(), false, false)), resource.name())
+            return unless(grant.whyNot(Actions.alterTopic(resource.name(), false, List.of())), resource.name())
                     .flatMap(name -> Lookups.topic(grant, name))
                     .flatMap(topic -> part.edits()
                             .ofTopic(topic.settings())
-                            .flatMap(values ->
-                                    planTopic(grant, topology, topic, new TopicSettings.Change(values), validateOnly)));
+                            .map(values -> topology.settings()
+                                    .withCompaction(topic.settings(), new TopicSettings.Change(values)))
+                            .flatMap(change -> planTopic(grant, topology, topic, change, validateOnly)));
         }
         if (resource.type() != ConfigResource.BROKER) {
             return new Result.Refused<>(ConfigResource.OTHER_TYPE);
@@ -165,7 +166,7 @@ record ConfigChanges(Protocol.Host host) {
             Grant grant, Topology topology, TopicView topic, TopicSettings.Change change, boolean validateOnly) {
         if (validateOnly || change.values().isEmpty()) {
             return unless(
-                    grant.whyNot(Actions.alterTopic(topic.name(), false, change.deletesRecords()))
+                    grant.whyNot(Actions.alterTopic(topic.name(), false, change.values().keySet()))
                             .or(() -> topology.whyNotSet(topic.name(), change)),
                     Call.NOTHING);
         }

@@ -48,8 +48,9 @@ public final class TopicConfigs {
     static {
         ROWS.remove(TopicSetting.MAX_BATCH_BYTES.name());
         ROWS.put(MAX_MESSAGE_BYTES, TopicSetting.MAX_BATCH_BYTES);
-        // A tool that copies a topic to Kafka would fail at this name.
+        // A tool that copies a topic to Kafka would fail at these names.
         ROWS.remove(TopicSetting.LEADER_ZONE.name());
+        ROWS.remove(TopicSetting.COMPACTION.name());
     }
 
     private TopicConfigs() {}
@@ -157,6 +158,11 @@ public final class TopicConfigs {
         TopicSetting<?> row = row(name);
         if (name.equals(MAX_MESSAGE_BYTES)) {
             return "Largest record batch that the topic accepts. The nodes' `limits.max_batch_bytes` bounds it.";
+        }
+        if (row.equals(TopicSetting.CLEANUP_POLICY)) {
+            // Kafka's clients have no other way to learn that compaction is off.
+            return row.description()
+                    + settings.noteOn(row).map(why -> " Here " + why + ".").orElse("");
         }
         Optional<String> note = LIMITS.containsKey(name) ? settings.noteOn(row) : Optional.empty();
         return row.description().replace("0 or -1: ", "-1: ")

@@ -82,10 +82,11 @@ final class CreateTopics {
         Map<String, String> configs = new LinkedHashMap<>();
         asked.configs().forEach(config -> configs.put(config.name(), config.value()));
         Result<TopicSettings.Change> parsed = TopicConfigs.toChange(configs);
-        TopicSettings.Change settings =
-                parsed instanceof Result.Ok<TopicSettings.Change> valid ? valid.value() : TopicSettings.Change.NONE;
-        CreateTopicRequest change =
-                toRequest(asked, settings, changes.lookup.topology().settings());
+        ClusterSettings cluster = changes.lookup.topology().settings();
+        TopicSettings.Change settings = parsed instanceof Result.Ok<TopicSettings.Change> valid
+                ? cluster.withCompaction(TopicSettings.DEFAULT, valid.value())
+                : TopicSettings.Change.NONE;
+        CreateTopicRequest change = toRequest(asked, settings, cluster);
         Optional<Failure> flaw = item.whyAmbiguous()
                 .or(() -> whyExists(changes, asked.name()))
                 .or(() -> whyNotShaped(asked))

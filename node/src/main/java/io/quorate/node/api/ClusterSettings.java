@@ -14,8 +14,9 @@ import java.util.TreeMap;
  *
  * @param given the values that were set
  * @param fittingReplicationFactor the default for the cluster's present number of nodes
+ * @param isOlderThanCompaction whether the cluster has run at a feature level without compaction
  */
-public record ClusterSettings(Map<String, String> given, int fittingReplicationFactor) {
+public record ClusterSettings(Map<String, String> given, int fittingReplicationFactor, boolean isOlderThanCompaction) {
     public record Row(String name, SettingType<?> type, String description) {}
 
     public static final Row AUTO_CREATE = new Row(
@@ -33,7 +34,25 @@ public record ClusterSettings(Map<String, String> given, int fittingReplicationF
             SettingType.number(1, 1_000),
             "Partitions of a topic for which a Kafka client names no number.");
 
-    public static final List<Row> ALL = List.of(AUTO_CREATE, REPLICATION_FACTOR, PARTITIONS);
+    public static final Row LOG_CLEANER = new Row(
+            "log.cleaner.enable",
+            SettingType.flag(),
+            "Whether a topic gets `compaction=on` when a Kafka client gives it the policy `compact`. Other topics stay"
+                    + " as they are. The default is false in a cluster that was upgraded from feature level 1 or 2.");
+
+    public static final List<Row> ALL = List.of(AUTO_CREATE, REPLICATION_FACTOR, LOG_CLEANER, PARTITIONS);
+
+    /**
+     * Completes a change by a Kafka client, which cannot name {@code compaction}. A topic that had the policy before
+     * stays as it is, and so does a value that an operator has chosen.
+     */
+    public TopicSettings.Change withCompaction(TopicSettings before, TopicSettings.Change change) {
+        boolean starts = Boolean.parseBoolean(text(LOG_CLEANER))
+                && !before.asksForCompaction()
+                && !before.given().containsKey(TopicSetting.COMPACTION.name())
+                && change.applyTo(before).asksForCompaction();
+        return starts ? change.with(TopicSetting.COMPACTION, "on") : change;
+    }
 
     public boolean createsTopicsAutomatically() {
         return Boolean.parseBoolean(text(AUTO_CREATE));
@@ -55,6 +74,9 @@ public record ClusterSettings(Map<String, String> given, int fittingReplicationF
     public String defaultOf(Row row) {
         if (row.equals(AUTO_CREATE)) {
             return "true";
+        }
+        if (row.equals(LOG_CLEANER)) {
+            return String.valueOf(!isOlderThanCompaction);
         }
         return row.equals(PARTITIONS) ? "1" : String.valueOf(fittingReplicationFactor);
     }

@@ -119,6 +119,23 @@ public record SettingType<T>(Kind kind, String limits, Function<String, T> parse
         return new SettingType<>(kindUpTo(max), limits, parse, Long::valueOf);
     }
 
+    /** Milliseconds or a duration. */
+    static SettingType<Long> millisFrom(long min) {
+        return withUnit(number(min, Long.MAX_VALUE), millis(), "milliseconds or a duration, " + min + " or more");
+    }
+
+    /** A size that fits into an int. */
+    static SettingType<Long> bytesFrom(long min) {
+        return withUnit(
+                number(min, Integer.MAX_VALUE), size(Long.MAX_VALUE), "a size, " + min + " to " + Integer.MAX_VALUE);
+    }
+
+    private static SettingType<Long> withUnit(SettingType<Long> number, SettingType<Long> unit, String limits) {
+        Function<String, Long> parse = text ->
+                number.parse.apply(text.matches("[-+]?[0-9]+") ? text : String.valueOf(unit.parse.apply(text)));
+        return new SettingType<>(number.kind, limits, parse, number.read);
+    }
+
     private static Kind kindUpTo(long max) {
         return max <= Integer.MAX_VALUE ? Kind.INT : Kind.LONG;
     }

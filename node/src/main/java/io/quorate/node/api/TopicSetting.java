@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.api;
 
+import static io.quorate.node.api.SettingType.bytesFrom;
 import static io.quorate.node.api.SettingType.flag;
 import static io.quorate.node.api.SettingType.list;
 import static io.quorate.node.api.SettingType.millis;
+import static io.quorate.node.api.SettingType.millisFrom;
 import static io.quorate.node.api.SettingType.number;
 import static io.quorate.node.api.SettingType.oneOf;
 import static io.quorate.node.api.SettingType.orNoLimit;
@@ -31,6 +33,7 @@ public record TopicSetting<T>(
         String name, SettingType<T> type, T orElse, Right right, Feature feature, String description) {
     private static final SortedMap<String, TopicSetting<?>> ROWS = new TreeMap<>();
     private static final String WITHOUT_EFFECT = "Stored and returned, without effect.";
+    private static final String IF_COMPACTED = "In a compacted topic: ";
 
     /** Only the leader of the registry knows the upper limit, which is a part of its configuration. */
     public static final TopicSetting<Long> MAX_BATCH_BYTES = row(
@@ -65,8 +68,62 @@ public record TopicSetting<T>(
             "delete",
             Right.DELETE,
             Feature.TOPIC_SETTINGS,
-            "With `delete`, retention applies. `compact` alone keeps every record and switches retention off. Records"
-                    + " are not compacted.");
+            "With `delete`, retention applies. With `compact`, only the last record of each key is kept, once"
+                    + " `compaction` is `on`. Kafka's clients switch that on by `log.cleaner.enable`.");
+
+    /**
+     * Releases without compaction stored the policy {@code compact}, and promised to keep every record. So the policy
+     * alone must never start it.
+     */
+    public static final TopicSetting<String> COMPACTION = row(
+            "compaction",
+            oneOf(List.of("on", "off")),
+            "off",
+            Right.DELETE,
+            Feature.COMPACTION,
+            "Whether a topic whose `cleanup.policy` has `compact` is compacted. Kafka's clients do not see it.");
+
+    public static final TopicSetting<Long> MIN_COMPACTION_LAG_MS = ofCompaction(
+            "min.compaction.lag.ms",
+            millisFrom(0),
+            0L,
+            Right.DELETE_IF_COMPACTED,
+            "compaction removes no record that is younger.");
+
+    public static final TopicSetting<Long> MAX_COMPACTION_LAG_MS = ofCompaction(
+            "max.compaction.lag.ms",
+            millisFrom(1),
+            Long.MAX_VALUE,
+            Right.DELETE_IF_COMPACTED,
+            "a record of this age is compacted, whatever the ratio is. A higher `min.compaction.lag.ms` wins.");
+
+    public static final TopicSetting<Long> DELETE_RETENTION_MS = ofCompaction(
+            "delete.retention.ms",
+            millisFrom(0),
+            86_400_000L,
+            Right.DELETE_IF_COMPACTED,
+            "how long a tombstone stays after all replicas have removed the older records of its key.");
+
+    public static final TopicSetting<Double> MIN_CLEANABLE_DIRTY_RATIO = ofCompaction(
+            "min.cleanable.dirty.ratio",
+            ratio(),
+            0.5,
+            Right.ALTER,
+            "a sweep begins when this share of a partition has not been swept.");
+
+    public static final TopicSetting<Long> SEGMENT_BYTES = ofCompaction(
+            "segment.bytes",
+            bytesFrom(14),
+            1L << 30,
+            Right.ALTER,
+            "the newest records wait for compaction until they have this size, or fill a segment of the node.");
+
+    public static final TopicSetting<Long> SEGMENT_MS = ofCompaction(
+            "segment.ms",
+            millisFrom(1),
+            604_800_000L,
+            Right.ALTER,
+            "the newest records wait for compaction for this long, or for a day if that is less.");
 
     public static final TopicSetting<TimestampType> MESSAGE_TIMESTAMP_TYPE = row(
             "message.timestamp.type",
@@ -95,7 +152,6 @@ public record TopicSetting<T>(
                 oneOf(List.of("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd")),
                 "producer");
         withoutEffect("compression.zstd.level", number(-131_072, 22), 3L);
-        withoutEffect("delete.retention.ms", number(0, Long.MAX_VALUE), 86_400_000L);
         withoutEffect("errors.deadletterqueue.group.enable", flag(), false);
         withoutEffect("file.delete.delay.ms", number(0, Long.MAX_VALUE), 60_000L);
         withoutEffect("flush.messages", number(1, Long.MAX_VALUE), 1L);
@@ -105,7 +161,6 @@ public record TopicSetting<T>(
         withoutEffect("leader.replication.throttled.replicas", replicas, "");
         withoutEffect("local.retention.bytes", number(-2, Long.MAX_VALUE), -2L);
         withoutEffect("local.retention.ms", number(-2, Long.MAX_VALUE), -2L);
-        withoutEffect("max.compaction.lag.ms", number(1, Long.MAX_VALUE), Long.MAX_VALUE);
         withoutEffect("max.decompressed.message.bytes", number(-1, Integer.MAX_VALUE), (long) Integer.MAX_VALUE);
         withoutEffect("message.downconversion.enable", flag(), true);
         withoutEffect(
@@ -115,8 +170,6 @@ public record TopicSetting<T>(
         withoutEffect("message.timestamp.after.max.ms", number(0, Long.MAX_VALUE), Long.MAX_VALUE);
         withoutEffect("message.timestamp.before.max.ms", number(0, Long.MAX_VALUE), Long.MAX_VALUE);
         withoutEffect("message.timestamp.difference.max.ms", number(0, Long.MAX_VALUE), Long.MAX_VALUE);
-        withoutEffect("min.cleanable.dirty.ratio", ratio(), 0.5);
-        withoutEffect("min.compaction.lag.ms", number(0, Long.MAX_VALUE), 0L);
         withoutEffect("min.insync.replicas", number(1, Integer.MAX_VALUE), 1L);
         withoutEffect("preallocate", flag(), false);
         withoutEffect("remote.copy.lag.bytes", number(-1, Long.MAX_VALUE), 0L);
@@ -124,17 +177,17 @@ public record TopicSetting<T>(
         withoutEffect("remote.log.copy.disable", flag(), false);
         withoutEffect("remote.log.delete.on.disable", flag(), false);
         withoutEffect("remote.storage.enable", flag(), false);
-        withoutEffect("segment.bytes", number(14, Integer.MAX_VALUE), 1L << 30);
         withoutEffect("segment.index.bytes", number(4, Integer.MAX_VALUE), 10L << 20);
         withoutEffect("segment.jitter.ms", number(0, Long.MAX_VALUE), 0L);
-        withoutEffect("segment.ms", number(1, Long.MAX_VALUE), 604_800_000L);
         withoutEffect("unclean.leader.election.enable", flag(), false);
     }
 
     public enum Right {
         ALTER,
         /** For a setting that can delete records. */
-        DELETE
+        DELETE,
+        /** For a setting that can delete records only in a compacted topic. */
+        DELETE_IF_COMPACTED
     }
 
     public enum TimestampType {
@@ -152,6 +205,11 @@ public record TopicSetting<T>(
         return !description.equals(WITHOUT_EFFECT);
     }
 
+    /** True for a setting that has an effect only in a compacted topic. */
+    public boolean needsCompaction() {
+        return description.startsWith(IF_COMPACTED);
+    }
+
     /** Returns the rows by name. */
     public static SortedMap<String, TopicSetting<?>> all() {
         return Collections.unmodifiableSortedMap(ROWS);
@@ -161,9 +219,14 @@ public record TopicSetting<T>(
         return Optional.ofNullable(ROWS.get(name));
     }
 
-    /** Whether a change of the setting with this name needs the right to delete. */
+    /** Returns what a change of the setting with this name needs. */
+    public static Right rightOf(String name) {
+        return named(name).map(TopicSetting::right).orElse(Right.ALTER);
+    }
+
+    /** Whether a change of the setting with this name can delete records of some topic. */
     public static boolean deletesRecords(String name) {
-        return named(name).filter(row -> row.right == Right.DELETE).isPresent();
+        return rightOf(name) != Right.ALTER;
     }
 
     /** A name without a row counts as one of the newest, so that it never reaches a node that would drop it. */
@@ -178,6 +241,11 @@ public record TopicSetting<T>(
             throw new IllegalStateException("two topic settings are called " + name);
         }
         return row;
+    }
+
+    private static <T> TopicSetting<T> ofCompaction(
+            String name, SettingType<T> type, T orElse, Right right, String description) {
+        return row(name, type, orElse, right, Feature.TOPIC_SETTINGS, IF_COMPACTED + description);
     }
 
     private static <T> void withoutEffect(String name, SettingType<T> type, T orElse) {

@@ -36,9 +36,50 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
         return text == null ? setting.orElse() : setting.type().read().apply(text);
     }
 
-    /** Whether the topic keeps every record, whatever its retention is. */
+    /** Whether the policy switches retention off. */
     public boolean isOnlyCompact() {
         return get(TopicSetting.CLEANUP_POLICY).equals("compact");
+    }
+
+    /** Whether the policy has {@code compact}. That alone removes nothing. */
+    public boolean asksForCompaction() {
+        return get(TopicSetting.CLEANUP_POLICY).contains("compact");
+    }
+
+    /** Whether records are compacted now. A topic that was compacted earlier still has its holes. */
+    public boolean isCompacted() {
+        return asksForCompaction() && get(TopicSetting.COMPACTION).equals("on");
+    }
+
+    /**
+     * Empty unless the topic is compacted. Read these settings only here: earlier releases stored them without effect,
+     * and an upgrade must not bring them to life.
+     */
+    public Optional<Compaction> compaction() {
+        if (!isCompacted()) {
+            return Optional.empty();
+        }
+        long minLag = get(TopicSetting.MIN_COMPACTION_LAG_MS);
+        return Optional.of(new Compaction(
+                minLag,
+                Math.max(minLag, get(TopicSetting.MAX_COMPACTION_LAG_MS)),
+                get(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO),
+                get(TopicSetting.DELETE_RETENTION_MS),
+                get(TopicSetting.SEGMENT_BYTES),
+                get(TopicSetting.SEGMENT_MS)));
+    }
+
+    /** Returns these settings with the policy {@code compact}, and compaction on. */
+    public TopicSettings compacted() {
+        return with(TopicSetting.CLEANUP_POLICY, "compact").with(TopicSetting.COMPACTION, "on");
+    }
+
+    /** Whether the value of a setting matters for this topic. */
+    public boolean uses(TopicSetting<?> setting) {
+        if (setting.equals(TopicSetting.COMPACTION)) {
+            return asksForCompaction();
+        }
+        return setting.needsCompaction() ? isCompacted() : setting.hasEffect();
     }
 
     /** Says why a setting does not do what its name and value suggest; empty if it does. */
@@ -46,12 +87,19 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
         if (!setting.hasEffect()) {
             return Optional.of("without effect");
         }
-        if (setting.equals(TopicSetting.CLEANUP_POLICY)
-                && get(TopicSetting.CLEANUP_POLICY).contains("compact")) {
+        if (!uses(setting)) {
             return Optional.of(
-                    isOnlyCompact()
-                            ? "every record is kept; nothing is compacted"
-                            : "retention applies; nothing is compacted");
+                    asksForCompaction()
+                            ? "without effect while compaction is off"
+                            : "without effect while cleanup.policy lacks compact");
+        }
+        if (setting.equals(TopicSetting.CLEANUP_POLICY) && asksForCompaction() && !isCompacted()) {
+            return Optional.of(
+                    (isOnlyCompact() ? "every record is kept" : "retention applies") + "; compaction is off");
+        }
+        if (setting.equals(TopicSetting.MAX_COMPACTION_LAG_MS)
+                && get(TopicSetting.MAX_COMPACTION_LAG_MS) < get(TopicSetting.MIN_COMPACTION_LAG_MS)) {
+            return Optional.of("min.compaction.lag.ms is higher, and wins");
         }
         boolean isRetention = setting.equals(TopicSetting.RETENTION_MS) || setting.equals(TopicSetting.RETENTION_BYTES);
         return isRetention && isOnlyCompact() && given.containsKey(setting.name())
@@ -124,11 +172,6 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
                             + Suggestion.of(name, TopicSetting.all().keySet())))
                     .type()
                     .toStored(text);
-        }
-
-        /** Whether the change needs the right to delete. */
-        public boolean deletesRecords() {
-            return values.keySet().stream().anyMatch(TopicSetting::deletesRecords);
         }
 
         /** Returns what all nodes must know before the setting with this name may get its new value. */

@@ -129,7 +129,10 @@ public enum Feature {
     BREAKS_FOR_GROUPS(3),
 
     /** After a break, the nodes of a partition compare their copies before an election. They too ask before it is on. */
-    RESTORED_COPIES(3);
+    RESTORED_COPIES(3),
+
+    /** A topic may be compacted. Its replicas then have a base below their log, and its offsets have holes. */
+    COMPACTION(3);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =

@@ -58,6 +58,8 @@ class TopicSettingTest {
         "cleanup.policy, 'delete , compact,delete', 'delete,compact'",
         "message.timestamp.type, LogAppendTime, LogAppendTime",
         "min.cleanable.dirty.ratio, .01, 0.01",
+        "delete.retention.ms, 1h, 3600000",
+        "segment.bytes, 1MiB, 1048576",
         "preallocate, TRUE, true",
         "local.retention.ms, -02, -2"
     })
@@ -78,9 +80,12 @@ class TopicSettingTest {
                 "retention.ms    | 9223372036854775808 | is too large",
                 "retention.bytes | lots                | write 65536, 64KiB",
                 "cleanup.policy  | compact,            | it takes delete, compact, or both",
-                "segment.ms      | 0                   | is out of range; it takes a number, 1 or more",
+                "segment.ms      | 0                   | is out of range; it takes milliseconds or a duration, 1 or more",
                 "segment.ms      | 18446744073709551617 | is out of range",
-                "segment.bytes   | 1GiB                | is not a whole number",
+                "segment.bytes   | 2GiB                | is out of range; it takes a size, 14 to 2147483647",
+                "delete.retention.ms | -1              | is out of range",
+                "compaction      | true                | it takes one of on, off",
+                "flush.ms        | 1s                  | is not a whole number",
                 "preallocate     | yes                 | it takes true or false",
                 "compression.type | brotli             | it takes one of producer, uncompressed",
                 "min.cleanable.dirty.ratio | NaN       | it takes 0 to 1",

@@ -48,7 +48,7 @@ class ClusterSettingsTest {
     }
 
     @Test
-    @DisplayName("are refused while a node runs an older release, like a topic's retention of -1")
+    @DisplayName("are refused while a node runs an older release, like compaction and a retention of -1")
     void olderRelease() {
         VirtualCluster old = FeatureLevelTest.ofTheFirstRelease(3);
         old.topic("t");
@@ -57,7 +57,10 @@ class ClusterSettingsTest {
                 .refusal();
         Refusal ofTopic = old.alter("t", new TopicSettings.Change(Map.of("retention.ms", "-1")), 0)
                 .refusal();
+        Refusal ofCompaction = old.alter("t", new TopicSettings.Change(Map.of("compaction", "on")), 0)
+                .refusal();
 
+        assertTrue(ofCompaction.message().contains("need feature level 3"), ofCompaction.message());
         assertEquals(Refusal.Reason.FEATURE_NOT_ENABLED, ofCluster.reason());
         assertEquals(Refusal.Reason.FEATURE_NOT_ENABLED, ofTopic.reason());
     }

@@ -16,6 +16,7 @@ import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Origin;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.time.VirtualTime;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -118,7 +119,7 @@ public final class ClientPort {
     /** Asks for another number of replicas, as {@link #ask} does. */
     void resize(String topic, int replicas, Consumer<Result<TopicView>> answer) {
         ask(
-                Actions.alterTopic(topic, true, false),
+                Actions.alterTopic(topic, true, List.of()),
                 (grant, done) -> grant.node().alterTopic(topic, 0, TopicSettings.Change.NONE, 0, replicas, done),
                 answer);
     }

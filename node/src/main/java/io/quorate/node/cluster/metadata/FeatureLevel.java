@@ -9,8 +9,15 @@ import io.quorate.node.replication.group.UnreadableLogException;
 final class FeatureLevel implements Features {
     private int level;
 
+    /** Whether the first raise switched compaction on. The users of another cluster may rely on every record. */
+    private boolean beganWithCompaction;
+
     int value() {
         return level;
+    }
+
+    boolean beganWithCompaction() {
+        return beganWithCompaction;
     }
 
     /** @throws UnreadableLogException if this release does not know the level */
@@ -22,13 +29,15 @@ final class FeatureLevel implements Features {
         }
     }
 
-    void restore(int restored) {
-        level = restored;
+    void restore(RegistryCodec.Registry registry) {
+        level = registry.featureLevel();
+        beganWithCompaction = registry.beganWithCompaction();
     }
 
     /** @throws UnreadableLogException if this release does not know the level */
     Outcome raise(Change.RaiseFeatureLevel raise) {
         check(raise.level());
+        beganWithCompaction |= level == 0 && raise.level() >= Feature.COMPACTION.level();
         level = Math.max(level, raise.level());
         return new Outcome.FeaturesOn(level);
     }

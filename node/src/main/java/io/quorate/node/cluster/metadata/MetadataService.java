@@ -135,7 +135,8 @@ public final class MetadataService implements ReplicaListener {
     public ClusterSettings settings() {
         return new ClusterSettings(
                 machine.settings(),
-                MetadataLimits.defaultReplicationFactor(reconciler.holders().size()));
+                MetadataLimits.defaultReplicationFactor(reconciler.holders().size()),
+                machine.isOlderThanCompaction());
     }
 
     public Replica replica() {

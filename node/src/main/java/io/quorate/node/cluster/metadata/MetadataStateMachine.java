@@ -78,6 +78,11 @@ public final class MetadataStateMachine implements StateMachine {
         return featureLevel.value();
     }
 
+    /** A cluster at level 0 counts as new: it gets its first level a moment after it is ready. */
+    boolean isOlderThanCompaction() {
+        return featureLevel.value() > 0 && !featureLevel.beganWithCompaction();
+    }
+
     /** Returns the users and their rights. A snapshot replaces the object. */
     public AccessState access() {
         return access;
@@ -244,13 +249,14 @@ public final class MetadataStateMachine implements StateMachine {
     public Frozen freeze() {
         long next = nextGroupId;
         int level = featureLevel.value();
+        boolean began = featureLevel.beganWithCompaction();
         List<NodeRecord> allNodes = List.copyOf(nodes.view().values());
         List<TopicState> allTopics = List.copyOf(topics.values());
         AccessState.Image image = access.image();
         Map<String, String> allAnswers = new LinkedHashMap<>(answers);
         Map<String, String> allSettings = settings;
         Maintenance drains = maintenance;
-        return () -> RegistryCodec.encode(next, level, allNodes, allTopics, image, allAnswers, allSettings, drains);
+        return () -> RegistryCodec.encode(next, level, began, allNodes, allTopics, image, allAnswers, allSettings, drains);
     }
 
     @Override
@@ -258,7 +264,7 @@ public final class MetadataStateMachine implements StateMachine {
         RegistryCodec.Registry registry = RegistryCodec.decode(snapshot.state());
         List<TopicState> before = List.copyOf(topics.values());
         nodes.restore(registry.nodes());
-        featureLevel.restore(registry.featureLevel());
+        featureLevel.restore(registry);
         access = registry.access();
         answers = registry.answers();
         settings = registry.settings();

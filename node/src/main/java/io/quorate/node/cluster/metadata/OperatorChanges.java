@@ -360,6 +360,9 @@ final class OperatorChanges {
     private void alterSettings(Map<String, String> values, boolean dryRun, Request request) {
         String copies = values.getOrDefault(ClusterSettings.REPLICATION_FACTOR.name(), "");
         Optional<Refusal> refusal = features.whyNotOn(Feature.CLUSTER_SETTINGS, "settings of the cluster")
+                .or(() -> values.containsKey(ClusterSettings.LOG_CLEANER.name())
+                        ? features.whyNotOn(Feature.COMPACTION, "compacted topics")
+                        : Optional.empty())
                 .or(() -> copies.isEmpty()
                         ? Optional.empty()
                         : EnoughNodes.forRequest(

@@ -50,6 +50,7 @@ final class RegistryCodec {
     record Registry(
             long nextGroupId,
             int featureLevel,
+            boolean beganWithCompaction,
             List<NodeRecord> nodes,
             List<TopicState> topics,
             AccessState access,
@@ -70,6 +71,7 @@ final class RegistryCodec {
     static Payload encode(
             long nextGroupId,
             int featureLevel,
+            boolean beganWithCompaction,
             Collection<NodeRecord> nodes,
             Collection<TopicState> topics,
             AccessState.Image access,
@@ -79,6 +81,7 @@ final class RegistryCodec {
         MetadataState.Builder state = MetadataState.newBuilder()
                 .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
                 .setFeatureLevel(featureLevel)
+                .setBeganWithCompaction(beganWithCompaction)
                 .setNextGroupId(nextGroupId)
                 .addAllSettings(SettingsCodec.encode(settings));
         if (!maintenance.equals(Maintenance.NONE)) {
@@ -170,6 +173,7 @@ final class RegistryCodec {
         return new Registry(
                 state.getNextGroupId(),
                 state.getFeatureLevel(),
+                state.getBeganWithCompaction(),
                 nodes,
                 topics,
                 access,

@@ -76,12 +76,12 @@ public final class ViewCodec {
                         .setRetentionMs(settings.get(TopicSetting.RETENTION_MS))
                         .setRetentionBytes(settings.get(TopicSetting.RETENTION_BYTES)));
         TopicSetting.all().forEach((name, setting) -> {
-            if (settings.given().containsKey(name) && (withDefaults || setting.hasEffect())) {
+            if (settings.given().containsKey(name) && (withDefaults || settings.uses(setting))) {
                 topic.addSettings(SettingsCodec.encode(name, String.valueOf(settings.get(setting))));
                 if (withDefaults) {
                     settings.noteOn(setting).ifPresent(note -> topic.addSettingNotes(SettingsCodec.encode(name, note)));
                 }
-            } else if (withDefaults && setting.hasEffect()) {
+            } else if (withDefaults && settings.uses(setting)) {
                 topic.addDefaultSettings(SettingsCodec.encode(name, String.valueOf(settings.get(setting))));
             }
         });

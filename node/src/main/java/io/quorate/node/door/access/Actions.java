@@ -12,11 +12,13 @@ import static io.quorate.node.cluster.security.Operation.WRITE;
 import static io.quorate.node.door.access.Right.group;
 import static io.quorate.node.door.access.Right.topic;
 
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Resource;
 import io.quorate.node.door.login.Login;
 import io.quorate.node.door.quota.Charge;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -163,20 +165,28 @@ public final class Actions {
 
     /**
      * @param reshapes whether the change has a number of partitions or replicas, and not only settings
-     * @param deletesRecords whether the change has a setting that deletes records, such as a retention limit
+     * @param settings the names of the settings that change
      */
-    public static Action alterTopic(String topic, boolean reshapes, boolean deletesRecords) {
+    public static Action alterTopic(String topic, boolean reshapes, Collection<String> settings) {
         Right alter = topic(ALTER, topic);
         return on("topic", topic, action("AlterTopic", caller -> {
             List<Right> all = new ArrayList<>(List.of(partOf(alter, ALTER_CONFIGS, caller)));
             if (reshapes) {
                 all.add(alter);
             }
-            if (deletesRecords) {
+            if (settings.stream().anyMatch(setting -> deletesRecords(setting, topic, caller))) {
                 all.add(topic(DELETE, topic));
             }
             return all;
         }));
+    }
+
+    private static boolean deletesRecords(String setting, String topic, Caller caller) {
+        return switch (TopicSetting.rightOf(setting)) {
+            case ALTER -> false;
+            case DELETE -> true;
+            case DELETE_IF_COMPACTED -> caller.mayBeCompacted(topic);
+        };
     }
 
     public static Action deleteTopic(String topic) {

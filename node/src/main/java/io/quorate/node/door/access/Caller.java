@@ -135,6 +135,15 @@ public final class Caller {
         return origin;
     }
 
+    /** Also true while this node does not know the topics. */
+    boolean mayBeCompacted(String topic) {
+        return all.node
+                .get()
+                .topology()
+                .map(topology -> topology.settingsOf(topic).isCompacted())
+                .orElse(true);
+    }
+
     public Tenant tenant() {
         return tenant;
     }

@@ -27,6 +27,7 @@ import io.quorate.v1.ResetTarget;
 import io.quorate.v1.SearchServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -79,13 +80,16 @@ final class MethodRules {
     }
 
     private static Action toAlter(AlterTopicRequest request) {
+        List<String> settings =
+                new ArrayList<>(SettingsCodec.decode(request.getSettingsList()).keySet());
+        if (request.getConfig().hasRetentionMs()) {
+            settings.add(TopicSetting.RETENTION_MS.name());
+        }
+        if (request.getConfig().hasRetentionBytes()) {
+            settings.add(TopicSetting.RETENTION_BYTES.name());
+        }
         return Actions.alterTopic(
-                request.getTopic(),
-                request.getPartitions() != 0 || request.getReplicationFactor() != 0,
-                request.getConfig().hasRetentionMs()
-                        || request.getConfig().hasRetentionBytes()
-                        || SettingsCodec.decode(request.getSettingsList()).keySet().stream()
-                                .anyMatch(TopicSetting::deletesRecords));
+                request.getTopic(), request.getPartitions() != 0 || request.getReplicationFactor() != 0, settings);
     }
 
     private static List<MethodRule<?, ?>> groups() {
