@@ -123,8 +123,13 @@ class VerbsOnOneNodeTest {
         assertTrue(cli().run("topic", "list").out().contains("\tcompacted, kept for 7 d\n"));
         assertTrue(cli().run("topic", "describe", "table", "--settings").out().contains("delete.retention.ms"));
         assertFalse(cli().run("topic", "describe", "log", "--settings").out().contains("compaction"));
-        assertTrue(cli().run("topic", "create", "log", "--compact", "--if-missing").err().contains("is not compacted"));
-        assertEquals(2, cli().run("topic", "create", "both", "--compact", "--set", "compaction=off").exitCode());
+        assertTrue(cli().run("topic", "create", "log", "--compact", "--if-missing")
+                .err()
+                .contains("is not compacted"));
+        assertEquals(
+                2,
+                cli().run("topic", "create", "both", "--compact", "--set", "compaction=off")
+                        .exitCode());
     }
 
     @Test

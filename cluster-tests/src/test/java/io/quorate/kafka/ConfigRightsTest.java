@@ -100,7 +100,8 @@ class ConfigRightsTest {
     }
 
     @Test
-    @DisplayName("needs the right to delete for the lags and the tombstones' retention only once the topic is compacted")
+    @DisplayName(
+            "needs the right to delete for the lags and the tombstones' retention only once the topic is compacted")
     void lagsOfCompaction() throws Exception {
         var operator = kafka.cluster.client().admin();
         operator.createTopic("lags", 1, 1, TopicOptions.NONE.withSetting("cleanup.policy", "compact"));
@@ -115,10 +116,13 @@ class ConfigRightsTest {
             operator.alterTopic("lags", 0, 0, TopicOptions.NONE.withSetting("compaction", "on"));
 
             for (String name : names) {
-                assertRefused(Errors.TOPIC_AUTHORIZATION_FAILED, alter(lagger, "lags", true, op(OpType.SET, name, "1")));
-                assertRefused(Errors.TOPIC_AUTHORIZATION_FAILED, alter(lagger, "lags", false, op(OpType.SET, name, "1")));
+                assertRefused(
+                        Errors.TOPIC_AUTHORIZATION_FAILED, alter(lagger, "lags", true, op(OpType.SET, name, "1")));
+                assertRefused(
+                        Errors.TOPIC_AUTHORIZATION_FAILED, alter(lagger, "lags", false, op(OpType.SET, name, "1")));
             }
-            alter(lagger, "lags", false, op(OpType.SET, "min.cleanable.dirty.ratio", "0.1")).get();
+            alter(lagger, "lags", false, op(OpType.SET, "min.cleanable.dirty.ratio", "0.1"))
+                    .get();
         }
     }
 

@@ -175,7 +175,8 @@ class ConfigsTest {
     }
 
     @Test
-    @DisplayName("switch compaction on with the policy compact while log.cleaner.enable is true, and never show or reset it")
+    @DisplayName(
+            "switch compaction on with the policy compact while log.cleaner.enable is true, and never show or reset it")
     void compaction() throws Exception {
         AlterConfigOp compact = op(OpType.SET, "cleanup.policy", "compact");
         ConfigResource created = createCompact("created");

@@ -63,7 +63,8 @@ final class CreateVerb extends ClientVerb {
             TopicInfo topic;
             String done = "created topic ";
             try {
-                topic = client.admin().createTopic(name, partitions, replicas, compact ? settings.compacted() : settings.options());
+                topic = client.admin()
+                        .createTopic(name, partitions, replicas, compact ? settings.compacted() : settings.options());
             } catch (QuorateException e) {
                 if (!ifMissing || !e.reason().equals("TOPIC_EXISTS")) {
                     throw e;

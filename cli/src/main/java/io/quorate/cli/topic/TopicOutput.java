@@ -139,7 +139,8 @@ final class TopicOutput {
         if ((!byAge && !bySize) || settings.isOnlyCompact()) {
             return settings.isCompacted() ? "compacted" : "kept for ever";
         }
-        return (settings.isCompacted() ? "compacted, kept " : "kept ") + (byAge ? "for " + age(topic.retention()) : "")
+        return (settings.isCompacted() ? "compacted, kept " : "kept ")
+                + (byAge ? "for " + age(topic.retention()) : "")
                 + (byAge && bySize ? " or " : "")
                 + (bySize ? "down to " + ByteSize.formatWithUnit(topic.retentionBytes()) : "");
     }

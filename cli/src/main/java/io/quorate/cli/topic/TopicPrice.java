@@ -143,7 +143,9 @@ final class TopicPrice {
         return changed(present(), change).compaction().flatMap(after -> {
             String limits = (after.minLagMillis() == 0 ? "" : " once they are " + span(after.minLagMillis()) + " old")
                     + ", and tombstones "
-                    + (after.deleteRetentionMillis() == 0 ? "right after" : span(after.deleteRetentionMillis()) + " later");
+                    + (after.deleteRetentionMillis() == 0
+                            ? "right after"
+                            : span(after.deleteRetentionMillis()) + " later");
             if (before.isPresent()) {
                 return isEarlier(after, before.get())
                         ? Optional.of("compaction then deletes records of " + topic.name()

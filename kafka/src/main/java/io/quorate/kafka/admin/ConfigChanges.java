@@ -166,7 +166,8 @@ record ConfigChanges(Protocol.Host host) {
             Grant grant, Topology topology, TopicView topic, TopicSettings.Change change, boolean validateOnly) {
         if (validateOnly || change.values().isEmpty()) {
             return unless(
-                    grant.whyNot(Actions.alterTopic(topic.name(), false, change.values().keySet()))
+                    grant.whyNot(Actions.alterTopic(
+                                    topic.name(), false, change.values().keySet()))
                             .or(() -> topology.whyNotSet(topic.name(), change)),
                     Call.NOTHING);
         }

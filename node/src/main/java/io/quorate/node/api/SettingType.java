@@ -131,8 +131,8 @@ public record SettingType<T>(Kind kind, String limits, Function<String, T> parse
     }
 
     private static SettingType<Long> withUnit(SettingType<Long> number, SettingType<Long> unit, String limits) {
-        Function<String, Long> parse = text ->
-                number.parse.apply(text.matches("[-+]?[0-9]+") ? text : String.valueOf(unit.parse.apply(text)));
+        Function<String, Long> parse =
+                text -> number.parse.apply(text.matches("[-+]?[0-9]+") ? text : String.valueOf(unit.parse.apply(text)));
         return new SettingType<>(number.kind, limits, parse, number.read);
     }
 

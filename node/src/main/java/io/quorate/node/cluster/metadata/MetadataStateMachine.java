@@ -256,7 +256,8 @@ public final class MetadataStateMachine implements StateMachine {
         Map<String, String> allAnswers = new LinkedHashMap<>(answers);
         Map<String, String> allSettings = settings;
         Maintenance drains = maintenance;
-        return () -> RegistryCodec.encode(next, level, began, allNodes, allTopics, image, allAnswers, allSettings, drains);
+        return () ->
+                RegistryCodec.encode(next, level, began, allNodes, allTopics, image, allAnswers, allSettings, drains);
     }
 
     @Override

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.api;
+
+import java.util.List;
+
+/**
+ * How far one replica is with compaction. Only the obstacle of a leader counts, because the leader takes the steps.
+ *
+ * @param floor records below this offset are in the base
+ * @param baseBytes of the packs on this disk
+ * @param cleanBytes of the packs that a sweep has finished: no record there replaces another
+ * @param dirtyBytes of the other packs, and of the log above the floor
+ * @param lastSweepMillis when the last sweep finished; 0: never
+ * @param lastSweepRemovedBytes by how much that sweep made the base smaller
+ * @param keylessRecords in the base; they are never removed
+ * @param undecodableBatches in the base; they are never removed, and neither are the tombstones behind them
+ * @param tombstones in the base
+ * @param awaitedNodes the nodes that the obstacle is about
+ * @param obstacleSinceMillis 0 without an obstacle, or if the time is unknown
+ */
+public record CompactionStatus(
+        long floor,
+        long baseBytes,
+        long cleanBytes,
+        long dirtyBytes,
+        long lastSweepMillis,
+        long lastSweepRemovedBytes,
+        long keylessRecords,
+        long undecodableBatches,
+        long tombstones,
+        Obstacle obstacle,
+        List<Integer> awaitedNodes,
+        long obstacleSinceMillis) {
+
+    /** Why work that is due is not done. */
+    public enum Obstacle {
+        NONE,
+        /** A member has not confirmed the base, so tombstones stay. */
+        MEMBER_ABSENT,
+        /** Sweeps pause while a member copies the base. */
+        MEMBER_COPYING,
+        NO_ROOM,
+        DAMAGED,
+        /** The cluster's time is unknown, so no age is. */
+        NO_TIME,
+        /** The last step has failed. */
+        FAILING
+    }
+
+    public CompactionStatus {
+        awaitedNodes = List.copyOf(awaitedNodes);
+    }
+}
