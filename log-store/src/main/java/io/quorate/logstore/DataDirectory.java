@@ -20,6 +20,7 @@ import java.util.List;
  * STAMPS          the starts on this directory, see {@link Stamps}
  * ORIGINAL-…      tells the directory from a copy, see {@code OriginalFile}
  * groups/&lt;id&gt;/    the log of one group, see {@link LogStore}
+ * bases/&lt;id&gt;/     the records of a partition below the start of its log
  * set-aside/      logs and journals that are out of use, see {@link Journal#setAside}
  * </pre>
  *
@@ -152,6 +153,16 @@ public final class DataDirectory implements AutoCloseable {
     /** The directory of a group's log. This call does not create it. */
     public Path groupDirectory(long groupId) {
         return groupDirectory(root, groupId);
+    }
+
+    /** The directory with the records below the start of a group's log. It is set aside together with the log. */
+    public static Path baseDirectory(Path root, long groupId) {
+        return SetAside.baseOf(root, groupDirectory(root, groupId));
+    }
+
+    /** The file that says how far a group's base reaches. It too is set aside together with the log. */
+    public static Path floorFile(Path root, long groupId) {
+        return SetAside.floorOf(root, groupDirectory(root, groupId));
     }
 
     static Path groupDirectory(Path root, long groupId) {

@@ -215,7 +215,10 @@ public final class Journal implements AutoCloseable {
                 }
             }
             if (!disk.list(DataDirectory.groupDirectory(kept, groupId)).isEmpty()
-                    && (knows(groupId) || !disk.list(files).isEmpty() || isBeingSetAside(groupId))) {
+                    && (knows(groupId)
+                            || !disk.list(files).isEmpty()
+                            || disk.exists(DataDirectory.baseDirectory(root, groupId))
+                            || isBeingSetAside(groupId))) {
                 setAside(groupId);
             }
             SetAside.takeBack(disk, root, kept, files);

@@ -8,6 +8,7 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.Message;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -25,8 +26,13 @@ public sealed interface PeerMessage {
      *
      * @param fromStay the sender's tenure in the group, see {@code MemberId}
      * @param toStay the receiver's tenure
+     * @param floor with a piece of a snapshot: the receiver may take it only if it holds a base up to this offset
      */
-    record ForGroup(long groupId, int fromStay, int toStay, Message message) implements PeerMessage {
+    record ForGroup(long groupId, int fromStay, int toStay, Message message, long floor) implements PeerMessage {
+        public ForGroup(long groupId, int fromStay, int toStay, Message message) {
+            this(groupId, fromStay, toStay, message, 0);
+        }
+
         /** Creates a message between members in their first tenure. */
         public ForGroup(long groupId, Message message) {
             this(groupId, 0, 0, message);
@@ -392,6 +398,7 @@ public sealed interface PeerMessage {
      * @param totalBytes the size of the snapshot's state
      * @param position the start of the piece in the state, in bytes
      * @param piece empty only if the state is empty
+     * @param floor the receiver may take the snapshot only if it holds a base up to this offset
      */
     record RepairSnapshotPiece(
             long groupId,
@@ -401,7 +408,8 @@ public sealed interface PeerMessage {
             Payload membership,
             long totalBytes,
             long position,
-            Payload piece)
+            Payload piece,
+            long floor)
             implements Repair {}
 
     /**
@@ -416,6 +424,58 @@ public sealed interface PeerMessage {
 
     /** Tells a replica that its entries differ from those of most replicas, which have this digest. */
     record DigestVerdict(long groupId, long fromIndex, long toIndex, long digest) implements Repair {}
+
+    /** A message about the base of a partition. Only a cluster with {@code Feature.COMPACTION} has bases. */
+    sealed interface OfBase extends Repair {}
+
+    /** Names a base. The bases of one history are ordered by these numbers; all are 0 if there is none. */
+    record BaseId(long floor, long generation, long number, long random) implements Comparable<BaseId> {
+        public static final BaseId NONE = new BaseId(0, 0, 0, 0);
+
+        private static final Comparator<BaseId> ORDER = Comparator.comparingLong(BaseId::floor)
+                .thenComparingLong(BaseId::generation)
+                .thenComparingLong(BaseId::number)
+                .thenComparingLong(BaseId::random);
+
+        @Override
+        public int compareTo(BaseId other) {
+            return ORDER.compare(this, other);
+        }
+    }
+
+    /**
+     * Tells which base the sender holds. That is an offer to a member with an older one, and a confirmation otherwise.
+     *
+     * @param tenure the sender's
+     * @param base {@link BaseId#NONE} also if the sender's base is damaged
+     * @param floor the sender can take no base with a lower one
+     * @param sweptOffset that of the sender's manifest
+     * @param lackingBytes the rest of a base that the sender copies; 0 if it copies none
+     * @param lastIndex if not 0, the sender's log ends here, and needs a further entry before it can be trimmed
+     * @param hasMajority whether a majority of the group holds this base
+     */
+    record BaseStatus(
+            long groupId,
+            int tenure,
+            BaseId base,
+            long floor,
+            long sweptOffset,
+            long lackingBytes,
+            long lastIndex,
+            boolean hasMajority,
+            boolean wantsAnswer)
+            implements OfBase {}
+
+    /**
+     * Asks for a piece of a file of the receiver's base.
+     *
+     * @param round echoed in the answer
+     * @param file empty to ask for the whole manifest
+     */
+    record BaseRequest(long groupId, long round, String file, long position) implements OfBase {}
+
+    /** The answer to a {@link BaseRequest}; empty if the sender has no intact copy. */
+    record BasePiece(long groupId, long round, Payload piece) implements OfBase {}
 
     /**
      * A group that the sender of a status leads.

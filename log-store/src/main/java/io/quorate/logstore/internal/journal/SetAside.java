@@ -24,8 +24,17 @@ public final class SetAside {
 
     private SetAside() {}
 
+    /** @param files the directory of a log */
+    public static Path baseOf(Path root, Path files) {
+        return root.resolve("bases").resolve(String.valueOf(files.getFileName()));
+    }
+
+    public static Path floorOf(Path root, Path files) {
+        return root.resolve("stays").resolve(files.getFileName() + ".floor");
+    }
+
     /**
-     * Moves the files of a closed log, and copies its part of the journal. The result has the layout of a data
+     * Moves the files of a closed log and of its base, and copies its part of the journal. The result has the layout of a data
      * directory with this one log, so that the tools can read it.
      *
      * @param files the directory of the log; it need not exist
@@ -37,7 +46,8 @@ public final class SetAside {
         disk.createDirectories(requireNonNull(moved.getParent()));
         // Another disk id, so that no peer takes a node on this directory for the old one.
         IdentityFile identity = new IdentityFile(owner.node(), ~owner.diskId(), journaled.isPresent());
-        if (!disk.list(moved).isEmpty() && disk.exists(files)) {
+        boolean hasTwoBases = disk.exists(baseOf(target, files)) && disk.exists(baseOf(root, files));
+        if (hasTwoBases || (!disk.list(moved).isEmpty() && disk.exists(files))) {
             // An earlier attempt has moved the files, and the group has got new ones since. Both are kept.
             DurableFile.replace(disk, target.resolve(IdentityFile.NAME), identity.encode());
             return log(disk, root, owner, files, journaled);
@@ -46,7 +56,10 @@ public final class SetAside {
             JournalFiles.writeCopy(
                     disk, target, identity, List.of(journaled.get().updateAfter(0)));
         }
+        // If a crash comes between these, the floor shows that the log lacks its base.
+        moveIfPresent(disk, baseOf(root, files), baseOf(target, files));
         move(disk, files, moved);
+        moveIfPresent(disk, floorOf(root, files), floorOf(target, files));
         DurableFile.replace(disk, target.resolve(IdentityFile.NAME), identity.encode());
         return target;
     }
@@ -70,6 +83,8 @@ public final class SetAside {
             }
             move(disk, moved, files);
         }
+        moveIfPresent(disk, floorOf(kept, files), floorOf(root, files));
+        moveIfPresent(disk, baseOf(kept, files), baseOf(root, files));
         Path journal = kept.resolve(JournalFiles.DIRECTORY);
         for (Path directory : List.of(journal, kept)) {
             if (disk.exists(directory)) {
@@ -110,6 +125,14 @@ public final class SetAside {
             if (!disk.exists(path.resolve(writtenLast))) {
                 return path;
             }
+        }
+    }
+
+    /** An earlier attempt may have renamed it, and not forced the directories. */
+    private static void moveIfPresent(Disk disk, Path from, Path to) throws IOException {
+        if (disk.exists(from) || (disk.exists(to) && disk.exists(requireNonNull(from.getParent())))) {
+            disk.createDirectories(requireNonNull(to.getParent()));
+            move(disk, from, to);
         }
     }
 

@@ -26,6 +26,12 @@ public record BothObservers(ReplicaObserver first, ReplicaObserver second) imple
     }
 
     @Override
+    public void onBase(long groupId, long floor, long sweptOffset, long horizon) {
+        first.onBase(groupId, floor, sweptOffset, horizon);
+        second.onBase(groupId, floor, sweptOffset, horizon);
+    }
+
+    @Override
     public void onPersist(long groupId, Persist persist) {
         first.onPersist(groupId, persist);
         second.onPersist(groupId, persist);

@@ -85,6 +85,7 @@ public final class PeerCodec {
                 .setGroupId(forGroup.groupId())
                 .setFromStay(forGroup.fromStay())
                 .setToStay(forGroup.toStay())
+                .setFloor(forGroup.floor())
                 .setTerm(message.term());
         message.deliverTo(ANYONE, new Encoder(frame));
         return frame.build();
@@ -169,8 +170,10 @@ public final class PeerCodec {
                             REPAIR_SNAPSHOT_PIECE,
                             DIGEST_REQUEST,
                             DIGEST_REPLY,
-                            DIGEST_VERDICT ->
-                        throw new MalformedMessageException("a repair message is not a Raft message");
+                            DIGEST_VERDICT,
+                            BASE_STATUS,
+                            BASE_REQUEST,
+                            BASE_PIECE -> throw new MalformedMessageException("a repair message is not a Raft message");
                     case QUESTION -> throw new MalformedMessageException("a question is not a Raft message");
                     case MESSAGE_NOT_SET ->
                         throw new MalformedMessageException("a message of a kind that this version does not know");
@@ -179,10 +182,11 @@ public final class PeerCodec {
                 groupId,
                 inTenureRange("from_stay", frame.getFromStay()),
                 inTenureRange("to_stay", frame.getToStay()),
-                message);
+                message,
+                notNegative("floor", frame.getFloor()));
     }
 
-    private static int inTenureRange(String field, int value) throws MalformedMessageException {
+    static int inTenureRange(String field, int value) throws MalformedMessageException {
         if (value < 0 || value > MemberId.MAX_TENURE) {
             throw new MalformedMessageException(field + " " + Integer.toUnsignedString(value));
         }

@@ -28,7 +28,8 @@ public final class RepairCodec {
                 || frame.hasRepairSnapshotPiece()
                 || frame.hasDigestRequest()
                 || frame.hasDigestReply()
-                || frame.hasDigestVerdict();
+                || frame.hasDigestVerdict()
+                || BaseCodec.isOfBase(frame);
     }
 
     public static GroupMessage encode(PeerMessage.Repair message) {
@@ -42,7 +43,7 @@ public final class RepairCodec {
         if (message instanceof PeerMessage.RepairSnapshotPiece piece) {
             return encodePiece(piece);
         }
-        return encodeDigest(message);
+        return message instanceof PeerMessage.OfBase ofBase ? BaseCodec.encode(ofBase) : encodeDigest(message);
     }
 
     private static GroupMessage encodeDigest(PeerMessage.Repair message) {
@@ -101,13 +102,17 @@ public final class RepairCodec {
             }
         } else if (message instanceof PeerMessage.RepairSnapshotPiece piece) {
             bytes += piece.piece().size() + piece.membership().size();
+        } else if (message instanceof PeerMessage.BasePiece piece) {
+            bytes += piece.piece().size();
         }
         return bytes;
     }
 
     /** Whether the message carries log data. It then travels with the entries, so that it delays no heartbeat. */
     static boolean isBulk(PeerMessage.Repair message) {
-        return message instanceof PeerMessage.RepairReply || message instanceof PeerMessage.RepairSnapshotPiece;
+        return message instanceof PeerMessage.RepairReply
+                || message instanceof PeerMessage.RepairSnapshotPiece
+                || message instanceof PeerMessage.BasePiece;
     }
 
     private static GroupMessage encodeRequest(PeerMessage.RepairSnapshotRequest request) {
@@ -124,6 +129,7 @@ public final class RepairCodec {
     private static GroupMessage encodePiece(PeerMessage.RepairSnapshotPiece piece) {
         return GroupMessage.newBuilder()
                 .setGroupId(piece.groupId())
+                .setFloor(piece.floor())
                 .setRepairSnapshotPiece(RepairSnapshotPiece.newBuilder()
                         .setRound(piece.round())
                         .setLastTerm(piece.snapshot().term())
@@ -137,7 +143,7 @@ public final class RepairCodec {
                 .build();
     }
 
-    private static int checksum(Payload bytes) {
+    static int checksum(Payload bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes.array(), bytes.arrayOffset(), bytes.size());
         return (int) crc.getValue();
@@ -177,6 +183,9 @@ public final class RepairCodec {
     /** @param frame a message for which {@link #isRepair} is true */
     public static PeerMessage.Repair decode(GroupMessage frame) throws MalformedMessageException {
         long groupId = PeerCodec.notNegative("group_id", frame.getGroupId());
+        if (BaseCodec.isOfBase(frame)) {
+            return BaseCodec.decode(groupId, frame);
+        }
         if (frame.hasRepairRequest()) {
             RepairRequest request = frame.getRepairRequest();
             return new PeerMessage.RepairRequest(
@@ -200,7 +209,7 @@ public final class RepairCodec {
                     PeerCodec.notNegative("position", request.getPosition()));
         }
         if (frame.hasRepairSnapshotPiece()) {
-            return decode(groupId, frame.getRepairSnapshotPiece());
+            return decode(groupId, frame.getRepairSnapshotPiece(), PeerCodec.notNegative("floor", frame.getFloor()));
         }
         RepairReply reply = frame.getRepairReply();
         EntryId committed = PeerCodec.entryId("committed", reply.getCommittedTerm(), reply.getCommittedIndex());
@@ -214,7 +223,8 @@ public final class RepairCodec {
                 entries(reply));
     }
 
-    private static PeerMessage.Repair decode(long groupId, RepairSnapshotPiece frame) throws MalformedMessageException {
+    private static PeerMessage.Repair decode(long groupId, RepairSnapshotPiece frame, long floor)
+            throws MalformedMessageException {
         Payload piece = PayloadBytes.toPayload(frame.getPiece());
         long totalBytes = PeerCodec.notNegative("total_bytes", frame.getTotalBytes());
         long position = PeerCodec.notNegative("position", frame.getPosition());
@@ -235,7 +245,8 @@ public final class RepairCodec {
                 PayloadBytes.toPayload(frame.getMembership()),
                 totalBytes,
                 position,
-                piece);
+                piece,
+                floor);
     }
 
     private static List<LogEntry> entries(RepairReply reply) throws MalformedMessageException {

@@ -3,6 +3,7 @@ package io.quorate.node.replication.base;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.BadBlocks;
 import io.quorate.logstore.io.Disk;
@@ -15,14 +16,11 @@ import java.util.List;
 
 /** A shelf in a directory, which is made for its first file. */
 public record DirectoryShelf(Disk disk, Path directory) implements Shelf {
-    /** The directory in a data directory that has the shelves of all groups. */
-    public static final String BASES = "bases";
-
     /** One force of a whole pack would make the journal's next force wait, and with it all appends. */
     private static final long FORCE_BYTES = 4 << 20;
 
     public static Path directoryOf(Path dataDirectory, long groupId) {
-        return dataDirectory.resolve(BASES).resolve(Long.toString(groupId));
+        return DataDirectory.baseDirectory(dataDirectory, groupId);
     }
 
     @Override

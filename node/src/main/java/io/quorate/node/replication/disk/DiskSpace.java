@@ -65,6 +65,10 @@ public final class DiskSpace {
 
     private long freeBytes = UNKNOWN;
     private boolean lacksInodes;
+
+    /** The room that appends leave for a step of compaction, on top of the critical watermark. */
+    private long stepBytes;
+
     private SpaceLevel level = SpaceLevel.PLENTY;
 
     public DiskSpace(
@@ -120,11 +124,23 @@ public final class DiskSpace {
     public boolean isExhausted() {
         // Half of the reserve must stay free. Stop well above that, because the last message, a new segment and its
         // index still need room.
-        return isFull() && freeBytes() < limits.criticalFreeBytes() / 4 * 3;
+        return isFull() && freeBytes() - stepBytes < limits.criticalFreeBytes() / 4 * 3;
     }
 
     public long requiredBytes() {
-        return limits.criticalFreeBytes();
+        return limits.criticalFreeBytes() + stepBytes;
+    }
+
+    /** Stops appends this much earlier, because compaction must write before it frees space. */
+    public void leaveRoomForStep(long bytes) {
+        stepBytes = limits.criticalFreeBytes() == 0 ? 0 : bytes;
+    }
+
+    /** Whether half of the reserve stays free if compaction writes this much. */
+    public boolean hasRoomForStep(long bytes) {
+        return limits.criticalFreeBytes() == 0
+                || freeBytes == UNKNOWN
+                || (!lacksInodes && freeBytes() - bytes >= limits.criticalFreeBytes() / 2);
     }
 
     public int checkIntervalMillis() {
@@ -167,7 +183,7 @@ public final class DiskSpace {
         if (queuedBytes - queuedBytesBeforeMeasuring > limits.criticalFreeBytes() / 4) {
             measure();
         }
-        if (freeBytes != UNKNOWN && freeBytes() < limits.criticalFreeBytes()) {
+        if (freeBytes != UNKNOWN && freeBytes() < requiredBytes()) {
             // Do not wait for the measurement: a fast disk writes megabytes meanwhile.
             become(SpaceLevel.FULL);
         }
@@ -236,7 +252,7 @@ public final class DiskSpace {
     }
 
     private SpaceLevel levelAt(long free) {
-        long critical = limits.criticalFreeBytes();
+        long critical = requiredBytes();
         if (lacksInodes || free < critical || isFull() && free - critical < critical / 4) {
             return SpaceLevel.FULL;
         }
@@ -258,13 +274,13 @@ public final class DiskSpace {
                         "{}: {} bytes are left on the disk, appends need {}: they are refused until there is more",
                         self,
                         freeBytes(),
-                        limits.criticalFreeBytes());
+                        requiredBytes());
             case LOW ->
                 LOG.warn(
                         "{}: {} bytes are left on the disk; appends will be refused below {}",
                         self,
                         freeBytes(),
-                        limits.criticalFreeBytes());
+                        requiredBytes());
             case PLENTY -> LOG.info("{}: there is room on the disk again, {} bytes", self, freeBytes());
         }
     }

@@ -33,6 +33,9 @@ public interface ReplicaObserver {
      */
     default void onOpened(long groupId, NodeId member, Membership membership) {}
 
+    /** The replica holds a new base, which is durable. */
+    default void onBase(long groupId, long floor, long sweptOffset, long horizon) {}
+
     /** The replica is about to write this. Called before any message of the same turn is sent. */
     default void onPersist(long groupId, Persist persist) {}
 

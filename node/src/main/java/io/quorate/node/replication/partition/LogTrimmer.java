@@ -2,14 +2,19 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.logstore.SegmentInfo;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Result;
+import io.quorate.node.replication.base.HeldBase;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.FollowerStatus;
 import io.quorate.raft.RaftCore;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.function.Consumer;
@@ -23,6 +28,8 @@ import org.slf4j.LoggerFactory;
  *   leader:        retention or an operator ──► Trim(low-water mark, first index to keep) in the log
  *   each replica:  applies it ──► refuses reads below the mark ──► deletes segments that snapshots cover, one by one
  * </pre>
+ *
+ * <p>A replica also deletes the segments below the floor of its own base. That takes no command.
  *
  * <p>The read thread deletes the segments. So earlier reads are finished by then, and later reads know the new start. A
  * follower that lags delays the deletion of a few segments, but not the low-water mark. A follower that has long been
@@ -46,6 +53,14 @@ final class LogTrimmer {
 
     private boolean busy;
 
+    /** A packed segment cannot be deleted while the log ends at this index; 0 if none waits. */
+    private long stuckIndex;
+
+    /** When the leader last looked for old records within a pack. */
+    private long splitMillis;
+
+    private boolean erases;
+
     LogTrimmer(
             NodeId self,
             GuardedLoop loop,
@@ -67,6 +82,16 @@ final class LogTrimmer {
         this.retention = retention;
     }
 
+    /** Sets whether deleted segments must leave no copy on the disk. */
+    void setErasing(boolean erases) {
+        this.erases = erases;
+    }
+
+    /** See {@link PartitionReplica#awaitsEntryAfter}. */
+    long stuckIndex() {
+        return stuckIndex == partition.replica().core().lastIndex() ? stuckIndex : 0;
+    }
+
     /** Call at intervals while the replica runs. */
     void housekeep() {
         sealOldSegment();
@@ -79,14 +104,12 @@ final class LogTrimmer {
     /** Each replica seals on its own, because segment boundaries are not replicated. */
     private void sealOldSegment() {
         Replica replica = partition.replica();
-        boolean deletesRecords = retention.millis() > 0 || partition.machine().lowWatermark() > 0;
+        boolean deletesRecords = retention.millis() > 0 || replica.keepFromOffset() > 0;
         if (deletesRecords && replica.isRunning() && !replica.isBeingReplaced()) {
             List<SegmentInfo> segments = replica.store().segments();
+            SegmentInfo active = segments.get(segments.size() - 1);
             if (retention.seals(
-                    segments.get(segments.size() - 1),
-                    replica.upkeep().recordsSinceMillis(),
-                    partition.machine().lowWatermark(),
-                    time.millis())) {
+                    active, replica.upkeep().recordsSinceMillis(active), replica.keepFromOffset(), time.millis())) {
                 replica.upkeep().sealSegment();
             }
         }
@@ -114,17 +137,51 @@ final class LogTrimmer {
             return;
         }
         List<SegmentInfo> segments = partition.replica().store().segments();
-        if (segments.size() == 1) {
+        Manifest manifest = partition.replica().base().manifest();
+        if (segments.size() == 1 && manifest.packs().isEmpty()) {
             return; // Only sealed segments are deleted.
         }
         long earliest = time.earliestMillis();
-        long lowWatermark = retention.lowWatermark(segments, applied, machine.lowWatermark(), earliest);
+        List<SegmentInfo> kept = Retention.withPacks(manifest, segments, machine.lowWatermark());
+        // Without its base, the leader cannot tell how old the first records are.
+        long lowWatermark = partition.replica().isBehindBase()
+                ? machine.lowWatermark()
+                : retention.lowWatermark(kept, applied, machine.lowWatermark(), earliest);
         // A gain of one entry may be just the previous trim. Dropping that would take another trim, without end.
         if (lowWatermark > machine.lowWatermark()
-                || retention.lacksTime(segments, earliest)
+                || retention.lacksTime(kept, earliest)
                 || Retention.keepFromIndex(segments, applied, replicatedIndex(), lowWatermark)
                         > machine.keepFromIndex() + 1) {
             propose(lowWatermark, ignored -> {});
+        } else {
+            manifest.packsAfter(lowWatermark).stream().findFirst().ifPresent(pack -> split(pack, earliest));
+        }
+    }
+
+    /** Trims the old records of the first pack. The next sweep removes them from the disk. */
+    private void split(Pack pack, long earliest) {
+        Replica replica = partition.replica();
+        if (!retention.splits(pack, earliest)
+                || Math.abs(earliest - splitMillis) < retention.segmentMillis()
+                || replica.isBehindBase()) {
+            return;
+        }
+        splitMillis = earliest;
+        Retention searched = retention;
+        partition.log().findOffset(earliest - searched.millis(), found -> {
+            if (found instanceof Result.Ok<Long> first
+                    && first.value() > replica.lowWatermark()
+                    && retention.equals(searched)
+                    && replica.isReadyLeader()) {
+                propose(Math.min(first.value(), pack.nextOffset()), ignored -> {});
+            }
+        });
+    }
+
+    /** Appends a trim that deletes no record. */
+    void appendEmptyEntry() {
+        if (underWay == 0) {
+            propose(partition.machine().lowWatermark(), ignored -> {});
         }
     }
 
@@ -164,13 +221,14 @@ final class LogTrimmer {
     // ---- every replica follows
 
     /** Deletes the next trimmed segment, if there is one. */
-    private void step() {
+    void step() {
         Replica replica = partition.replica();
-        long keepFromIndex = partition.machine().keepFromIndex();
-        if (busy
-                || !replica.isRunning()
-                || replica.isBeingReplaced()
-                || keepFromIndex <= replica.store().firstIndex()) {
+        if (busy || !replica.isRunning() || replica.isBeingReplaced()) {
+            return;
+        }
+        long keepFromIndex = Math.max(partition.machine().keepFromIndex(), firstUnpackedIndex());
+        if (keepFromIndex <= replica.store().firstIndex()) {
+            stuckIndex = 0;
             return;
         }
         busy = true;
@@ -178,7 +236,7 @@ final class LogTrimmer {
             busy = false;
             if (deleted) {
                 LOG.debug("{}: deleted a segment on {}", partition.name(), self);
-                if (partition.machine().lowWatermark() == partition.machine().nextOffset()) {
+                if (erases || replica.keepFromOffset() == partition.machine().nextOffset()) {
                     // The spare file still holds deleted records, and an empty partition may not overwrite it for a
                     // long time.
                     replica.store().deleteSpare();
@@ -186,7 +244,34 @@ final class LogTrimmer {
                 loop.execute(this::step);
             } else {
                 replica.upkeep().takeSnapshotOfNoRecords();
+                coverPackedSegment();
             }
         });
+    }
+
+    /** The first index that the base does not stand in for; 0 without a base. */
+    private long firstUnpackedIndex() {
+        Replica replica = partition.replica();
+        HeldBase base = replica.base();
+        if (base.floor() == 0 || !base.isWhole() || replica.isBehindBase()) {
+            return 0;
+        }
+        // Readers need each break, and the manifest knows only those before its last entry.
+        EntryId last = base.manifest().lastEntry();
+        long lastIndex =
+                Breaks.lieBetween(last.term(), replica.appliedId().term()) ? last.index() : replica.appliedIndex();
+        return Retention.keepFromIndex(replica.store().segments(), lastIndex, replicatedIndex(), base.floor());
+    }
+
+    /** A segment is deleted once two snapshots cover it. The end of the next segment may be a day away. */
+    private void coverPackedSegment() {
+        Replica replica = partition.replica();
+        if (replica.isRunning()
+                && !replica.isBeingReplaced()
+                && firstUnpackedIndex() > replica.store().firstIndex()) {
+            boolean isCovered =
+                    replica.upkeep().cover(replica.store().segments().get(0).lastIndex(), 2);
+            stuckIndex = isCovered ? 0 : replica.appliedIndex();
+        }
     }
 }

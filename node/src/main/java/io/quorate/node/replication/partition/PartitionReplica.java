@@ -282,6 +282,24 @@ public final class PartitionReplica implements ReplicaListener {
                         refusal -> answer.accept(new Result.Refused<>(refusal)), () -> trimmer.trimTo(offset, answer));
     }
 
+    /**
+     * The index at which the log ends, if it needs a further entry; otherwise 0. A packed segment is deleted once two
+     * snapshots cover it, and each of them ends at another entry.
+     */
+    public long awaitsEntryAfter() {
+        return trimmer.stuckIndex();
+    }
+
+    /** Only on a ready leader. */
+    public void appendEmptyEntry() {
+        trimmer.appendEmptyEntry();
+    }
+
+    /** Sets whether deleted segments must leave no copy, neither in a spare file nor in the journal. */
+    public void setErasing(boolean erases) {
+        trimmer.setErasing(erases);
+    }
+
     // ---- reads
 
     public void tail(Freshness freshness, Consumer<Result<Marks>> answer) {
@@ -335,6 +353,11 @@ public final class PartitionReplica implements ReplicaListener {
         records.noteBeginning();
         reads.onRestored();
         onApplied(replica.appliedIndex());
+    }
+
+    @Override
+    public void onBaseChanged() {
+        trimmer.step();
     }
 
     @Override

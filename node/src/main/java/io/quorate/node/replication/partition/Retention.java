@@ -4,7 +4,10 @@ package io.quorate.node.replication.partition;
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.time.ClusterClock;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -36,15 +39,15 @@ public record Retention(long millis, long bytes) {
 
     /**
      * Whether to seal the active segment before it is full, so that it can be deleted in time. That is the case if its
-     * first records are old, or if all its records are trimmed.
+     * first records are old, or if all its records are trimmed or packed.
      *
      * @param sinceMillis append time of the segment's first records; 0 if it is not known yet
-     * @param lowWatermark first offset that is kept
+     * @param keepFromOffset first offset that the log must keep
      */
-    boolean seals(SegmentInfo active, long sinceMillis, long lowWatermark, long nowMillis) {
+    boolean seals(SegmentInfo active, long sinceMillis, long keepFromOffset, long nowMillis) {
         boolean hasRecords = active.nextOffset() > active.baseOffset();
-        boolean isOld = millis > 0 && sinceMillis > 0 && nowMillis - sinceMillis >= millis / SEGMENTS_PER_TIME;
-        return hasRecords && (isOld || active.nextOffset() <= lowWatermark);
+        boolean isOld = millis > 0 && sinceMillis > 0 && nowMillis - sinceMillis >= segmentMillis();
+        return hasRecords && (isOld || active.nextOffset() <= keepFromOffset);
     }
 
     /**
@@ -94,7 +97,7 @@ public record Retention(long millis, long bytes) {
      * clock, and would keep its segment too long. Such a segment gets the time of the next one, which was written
      * later.
      */
-    private static long[] newestMillis(List<SegmentInfo> segments, long earliestMillis) {
+    public static long[] newestMillis(List<SegmentInfo> segments, long earliestMillis) {
         long[] newest = new long[segments.size()];
         long behind = Long.MAX_VALUE;
         for (int at = segments.size() - 1; at >= 0; at--) {
@@ -104,6 +107,37 @@ public record Retention(long millis, long bytes) {
             behind = newest[at] > 0 ? newest[at] : behind;
         }
         return newest;
+    }
+
+    /** The packs above the low-water mark as if they were sealed segments, and then the segments above the floor. */
+    static List<SegmentInfo> withPacks(Manifest manifest, List<SegmentInfo> segments, long lowWatermark) {
+        List<SegmentInfo> all = new ArrayList<>();
+        for (Pack pack : manifest.packsAfter(lowWatermark)) {
+            all.add(new SegmentInfo(
+                    0, 0, pack.baseOffset(), pack.nextOffset(), pack.bytes(), pack.maxAppendMillis(), true, 0));
+        }
+        for (SegmentInfo segment : segments) {
+            if (manifest.floor() == 0 || !segment.isSealed() || segment.nextOffset() > manifest.floor()) {
+                all.add(segment);
+            }
+        }
+        return all;
+    }
+
+    /**
+     * Whether a pack has records that are well past their time, and others that are not. Sweeps join old packs with new
+     * ones, so such a pack might never be old as a whole.
+     */
+    boolean splits(Pack pack, long earliestMillis) {
+        return millis > 0
+                && earliestMillis - pack.minAppendMillis() - segmentMillis() > millis
+                && pack.maxAppendMillis() >= earliestMillis - millis
+                && pack.maxAppendMillis() <= earliestMillis + ClusterClock.FUTURE_MILLIS;
+    }
+
+    /** The time that records may span which are deleted together. */
+    long segmentMillis() {
+        return millis / SEGMENTS_PER_TIME;
     }
 
     /**

@@ -58,11 +58,11 @@ final class RepairSource {
             return;
         }
         reading = true;
-        long lowWatermark = replica.lowWatermark();
+        long keepFromOffset = replica.keepFromOffset();
         replica.access()
                 .offload(
                         readExecutor,
-                        log -> log.snapshotUpTo(lowWatermark),
+                        log -> log.snapshotUpTo(keepFromOffset),
                         found -> {
                             reading = false;
                             found.filter(snapshot -> replica.isRunning())
@@ -74,7 +74,7 @@ final class RepairSource {
                         });
     }
 
-    private static PeerMessage piece(PeerMessage.RepairSnapshotRequest request, Snapshot snapshot) {
+    private PeerMessage piece(PeerMessage.RepairSnapshotRequest request, Snapshot snapshot) {
         Payload state = snapshot.state();
         boolean continues = request.snapshot().equals(snapshot.last()) && request.position() <= state.size();
         int position = continues ? (int) request.position() : 0;
@@ -87,7 +87,8 @@ final class RepairSource {
                 snapshot.membership(),
                 state.size(),
                 position,
-                Payload.wrap(state.array(), state.arrayOffset() + position, bytes));
+                Payload.wrap(state.array(), state.arrayOffset() + position, bytes),
+                Math.min(replica.base().floor(), snapshot.nextOffset()));
     }
 
     private void answer(NodeId from, PeerMessage.RepairRequest request) {

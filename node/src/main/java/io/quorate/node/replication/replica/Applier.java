@@ -209,8 +209,8 @@ final class Applier {
     }
 
     /**
-     * Takes a snapshot of the current state, unless there is one. Call only at the end of a segment, or while no
-     * records are kept: a replica that starts from the snapshot lacks all earlier records.
+     * Takes a snapshot of the current state, unless there is one. Other replicas can start from it only once the log
+     * need not keep any earlier record.
      */
     void takeSnapshot() {
         if (!snapshots.wants(applied)) {

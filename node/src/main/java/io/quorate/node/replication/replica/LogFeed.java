@@ -2,7 +2,6 @@
 package io.quorate.node.replication.replica;
 
 import io.quorate.node.replication.group.GroupLog;
-import io.quorate.node.replication.group.StateMachine;
 import io.quorate.raft.EntryLoad;
 import io.quorate.raft.FollowerStatus;
 import io.quorate.raft.Outputs;
@@ -22,16 +21,14 @@ final class LogFeed {
     private final Executor readExecutor;
     private final SnapshotBudget snapshotBudget;
     private final Replica replica;
-    private final StateMachine machine;
 
     /** The size in bytes of the snapshot that is being sent to each follower. */
     private final Map<NodeId, Long> onTheWay = new TreeMap<>();
 
-    LogFeed(Executor readExecutor, SnapshotBudget snapshotBudget, Replica replica, StateMachine machine) {
+    LogFeed(Executor readExecutor, SnapshotBudget snapshotBudget, Replica replica) {
         this.readExecutor = readExecutor;
         this.snapshotBudget = snapshotBudget;
         this.replica = replica;
-        this.machine = machine;
     }
 
     /** Starts the reads that the core asks for, and frees the budget of the snapshots that it has sent. */
@@ -70,17 +67,17 @@ final class LogFeed {
                         });
     }
 
-    /** Reads a snapshot for a follower that needs trimmed entries. All kept records come after that snapshot. */
+    /** Reads a snapshot for a follower that needs trimmed entries. All kept records come after it, or are in the base. */
     private void load(SnapshotLoad load) {
         if (!replica.access().isOpen() || !snapshotBudget.tryRead()) {
             loaded(load, Optional.empty());
             return;
         }
-        long lowWatermark = machine.lowWatermark();
+        long keepFromOffset = replica.keepFromOffset();
         replica.access()
                 .offload(
                         readExecutor,
-                        log -> log.snapshotUpTo(lowWatermark).map(GroupLog::toGroup),
+                        log -> log.snapshotUpTo(keepFromOffset).map(GroupLog::toGroup),
                         found -> onRead(load, found),
                         fault -> {
                             snapshotBudget.read(0);

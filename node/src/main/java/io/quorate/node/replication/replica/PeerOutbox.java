@@ -8,8 +8,10 @@ import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.Envelope;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.message.InstallSnapshot;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * Sends a member's messages to the other members. A message that depends on a write is held until that write is
@@ -23,9 +25,12 @@ final class PeerOutbox {
     private final ArrayDeque<Held> held = new ArrayDeque<>(1);
     private final int tenure;
     private final UnflushedBudget.Account unflushed;
+    private final LongSupplier floor;
     private long persistedSequence;
 
-    PeerOutbox(Transport transport, GroupName name, NodeId self, UnflushedBudget.Account unflushed) {
+    PeerOutbox(
+            Transport transport, GroupName name, NodeId self, UnflushedBudget.Account unflushed, LongSupplier floor) {
+        this.floor = floor;
         this.unflushed = unflushed;
         this.transport = transport;
         this.groupId = name.groupId();
@@ -41,7 +46,10 @@ final class PeerOutbox {
                             groupId,
                             tenure,
                             MemberId.tenure(envelope.to()),
-                            unflushed.withDropped(envelope.message())));
+                            unflushed.withDropped(envelope.message()),
+                            envelope.message() instanceof InstallSnapshot snapshot
+                                    ? Math.min(floor.getAsLong(), snapshot.nextOffset())
+                                    : 0));
         }
     }
 

@@ -3,6 +3,7 @@ package io.quorate.node.replication.replica;
 
 import io.quorate.logstore.Damage;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.group.BreakCut;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
@@ -60,6 +61,14 @@ final class RaftEventLog {
     /** A task threw an exception after the replica had failed or stopped. */
     void bugAfterTheEnd(Throwable bug) {
         LOG.warn("{} on {}: a leftover task failed after the replica had ended", name, self, bug);
+    }
+
+    void baseDamaged(DamagedBaseException damage) {
+        LOG.error(
+                "{} on {}: a file of the base is damaged, and is copied again from the others: {}",
+                name,
+                self,
+                damage.getMessage());
     }
 
     void quarantined(Damage damage) {

@@ -7,6 +7,8 @@ import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Result;
+import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.disk.GroupCommit;
 import io.quorate.node.replication.disk.UnflushedBudget;
 import io.quorate.node.replication.group.BreakCut;
@@ -105,6 +107,9 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     private boolean dirty;
     /** The tail is kept for readers before this tick. */
     private long readUntilTick;
+
+    private HeldBase base = HeldBase.NONE;
+
     /** Kept until the core's event of that cut is drained. */
     private @Nullable BreakCut untoldCut;
 
@@ -142,7 +147,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 access,
                 this::onSnapshotSaved,
                 this::onStorageFailed);
-        this.feed = new LogFeed(context.readExecutor(), context.snapshots(), this, machine);
+        this.feed = new LogFeed(context.readExecutor(), context.snapshots(), this);
         this.log = new RaftEventLog(name, context.self(), turns.leadershipLines());
         this.applier = new Applier(
                 context.self(),
@@ -175,7 +180,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 context.observer(),
                 this,
                 core,
-                new PeerOutbox(context.transport(), name, core.self(), unflushed));
+                new PeerOutbox(context.transport(), name, core.self(), unflushed, () -> base.floor()));
         EntryId snapshotEnd = recovered.snapshotEnd();
         boolean known = snapshotEnd.index() > 0 && store.damage().isEmpty();
         if (known) {
@@ -510,7 +515,8 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         }
     }
 
-    void tell(RaftEvent event) {
+    /** Acts on an event of the core, or on a contradiction that was found outside of it. */
+    public void tell(RaftEvent event) {
         BreakCut cut = untoldCut;
         if (cut != null && cut.event().equals(event)) {
             untoldCut = null;
@@ -608,7 +614,48 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     /** The log on this disk must keep the records from this offset on. Readers start at the low-water mark. */
     public long keepFromOffset() {
-        return machine.lowWatermark();
+        return Math.max(machine.lowWatermark(), base.floor());
+    }
+
+    /** The records below the start of the log. */
+    public HeldBase base() {
+        return base;
+    }
+
+    /** Changes to a base that is durable, with its floor. */
+    public void hold(HeldBase next) {
+        base = next;
+        listener.onBaseChanged();
+    }
+
+    /** Whether the base is lost, or shaped by entries that are not applied here. It must not be read then. */
+    public boolean isBehindBase() {
+        EntryId last = base.manifest().lastEntry();
+        return base.isLost() || last.index() > appliedIndex() || (last.index() > 0 && contradicts(last));
+    }
+
+    /** Whether the applied log shows that it is of another history than this entry. */
+    public boolean contradicts(EntryId committed) {
+        long index = Math.min(committed.index(), appliedIndex());
+        if (!core.terms().knows(index)) {
+            return false;
+        }
+        long term = core.terms().termAt(index);
+        return index == committed.index() ? term != committed.term() : term > committed.term();
+    }
+
+    /** Has the file copied again from another member. */
+    public void onBaseDamaged(DamagedBaseException damage) {
+        HeldBase before = base;
+        base = base.withDamaged(damage.fileName());
+        if (!base.damagedFiles().equals(before.damagedFiles())) {
+            log.baseDamaged(damage);
+        }
+    }
+
+    /** The file has been replaced. */
+    public void onBaseMended(String file) {
+        base = base.withIntact(file);
     }
 
     /** Entries before this index are deleted, or about to be. */

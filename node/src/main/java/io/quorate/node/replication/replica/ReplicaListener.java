@@ -18,6 +18,9 @@ public interface ReplicaListener {
      */
     default void onRepaired() {}
 
+    /** The replica holds another base; see {@link Replica#base}. */
+    default void onBaseChanged() {}
+
     /** This member leads {@code term}. The state machine may not have applied the whole log yet. */
     void onLeading(long term);
 

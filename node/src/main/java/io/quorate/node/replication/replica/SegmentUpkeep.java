@@ -21,6 +21,8 @@ public final class SegmentUpkeep {
     /** Entries before this one are about to be deleted; 0 if none are. */
     private long trimmingTo;
 
+    private long pinnedOffset = Long.MAX_VALUE;
+
     SegmentUpkeep(
             Executor readExecutor,
             GroupCommit flushes,
@@ -41,9 +43,42 @@ public final class SegmentUpkeep {
         return Math.max(replica.store().firstIndex(), trimmingTo);
     }
 
-    /** Cluster time of the first records in the segment of the last applied entry; 0 if it has none. */
-    public long recordsSinceMillis() {
-        return applier.recordsSinceMillis();
+    /**
+     * Cluster time of the first records in the active segment; 0 if it is not known. A replica that has started from a
+     * snapshot within the segment knows only a later time.
+     */
+    public long recordsSinceMillis(SegmentInfo active) {
+        long since = applier.recordsSinceMillis();
+        return since == 0 && machine.nextOffset() > active.baseOffset()
+                ? Math.max(0, active.maxTimestampMillis())
+                : since;
+    }
+
+    /** Keeps the records from this offset on for a reader on another thread, until {@link #unpin}. */
+    public void pin(long offset) {
+        pinnedOffset = offset;
+    }
+
+    public void unpin() {
+        pinnedOffset = Long.MAX_VALUE;
+    }
+
+    /** The last index in the newest durable snapshot; 0 if there is none. */
+    public long snapshotIndex() {
+        return snapshots.newestSaved();
+    }
+
+    /**
+     * Takes a snapshot now, unless this many cover the applied entry with this index.
+     *
+     * @param count 1 or 2
+     * @return false if that takes a further entry in the log
+     */
+    public boolean cover(long index, int count) {
+        if (snapshots.covering(index) < count) {
+            applier.takeSnapshot();
+        }
+        return snapshots.covering(index) >= count;
     }
 
     /**
@@ -76,7 +111,7 @@ public final class SegmentUpkeep {
      */
     void trim(long keepFromIndex, Consumer<Boolean> onDone) {
         long to = Math.min(keepFromIndex, snapshots.newestSaved() + 1);
-        long keepFromOffset = replica.keepFromOffset();
+        long keepFromOffset = Math.min(replica.keepFromOffset(), pinnedOffset);
         trimmingTo = Math.min(to, firstKeptByTrim());
         replica.access()
                 .offload(

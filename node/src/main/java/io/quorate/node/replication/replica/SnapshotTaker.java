@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +55,9 @@ final class SnapshotTaker {
     private long newest;
 
     private long saved;
+
+    /** Last index of the snapshot that was saved before the newest; 0 if that is not known. */
+    private long savedBefore;
 
     /**
      * Creates a taker that knows no snapshot until {@link #restarted}.
@@ -101,6 +105,16 @@ final class SnapshotTaker {
         return saved;
     }
 
+    /** How many snapshots, up to two, are known to cover this entry or are about to. */
+    int covering(long index) {
+        return (int) Math.min(
+                2,
+                LongStream.of(savedBefore, saved, newest)
+                        .distinct()
+                        .filter(last -> last >= index)
+                        .count());
+    }
+
     /**
      * Starts over from the snapshot on disk, and drops the waiting ones.
      *
@@ -110,6 +124,7 @@ final class SnapshotTaker {
         discard();
         newest = index;
         saved = index;
+        savedBefore = 0;
     }
 
     /** Drops the snapshots that are not saved yet. */
@@ -157,6 +172,7 @@ final class SnapshotTaker {
                         waiting.poll();
                         encoded = Optional.empty();
                     }
+                    savedBefore = saved;
                     saved = last.index();
                     LOG.debug("{}: snapshot of {} on {}", name, last, self);
                     onSaved.accept(last);
