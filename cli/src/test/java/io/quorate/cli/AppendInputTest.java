@@ -106,6 +106,47 @@ class AppendInputTest {
     }
 
     @Test
+    @DisplayName("--tombstone and --null-value write tombstones, and read never shows one as a value without saying so")
+    void tombstones() {
+        run("", "topic create table");
+        run("", "topic create mirror");
+        run("a:1\nb:\n", "append table -k :");
+
+        Ran deleted = run("ignored\n", "append table --tombstone a --tombstone c -H by=me");
+
+        assertEquals(0, deleted.exitCode(), deleted::toString);
+        Ran marked = run("", "read table -k : --null-value NULL");
+        assertEquals(new Ran(0, "a:1\nb:\na:NULL\nc:NULL\n", ""), marked);
+        run(marked.out(), "append mirror -k : --null-value NULL");
+        assertEquals(
+                "a:1\nb:\na:-\nc:-\n",
+                run("", "read mirror -k : --null-value -").out());
+        Ran plain = run("", "read table -k :");
+        assertEquals("a:1\nb:\na:\nc:\n", plain.out());
+        assertEquals(
+                1,
+                plain.err()
+                        .lines()
+                        .filter(line -> line.contains("is a tombstone"))
+                        .count(),
+                plain::toString);
+        Ran ambiguous = run("", "read table -k : --null-value 1");
+        assertEquals(List.of(2, ""), List.of(ambiguous.exitCode(), ambiguous.out()));
+    }
+
+    @Test
+    @DisplayName("--tombstone appends nothing at another offset than the expected one, or beside a file or another key")
+    void refusedTombstones() {
+        run("", "topic create guarded");
+
+        assertEquals(
+                5, run("", "append guarded --tombstone a --expect-offset 1").exitCode());
+        assertEquals(2, run("", "append guarded --tombstone a b").exitCode());
+        assertEquals(2, run("", "append guarded --tombstone a --key b").exitCode());
+        assertEquals("", contents("guarded"));
+    }
+
+    @Test
     @DisplayName("--input wide copies a topic whole, also text that looks like an escape, base64 or a tombstone")
     void wide() {
         run("", "topic create shown --partitions 2");

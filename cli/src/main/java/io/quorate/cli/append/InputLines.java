@@ -71,6 +71,11 @@ final class InputLines implements AutoCloseable {
         this.files = files;
         this.wanted = wanted;
         this.options = options;
+        if (!options.tombstones().isEmpty() && !files.equals(List.of(STANDARD_INPUT))) {
+            throw CliException.usage(
+                    "--tombstone reads no input, but " + files.get(0) + " is named as a file",
+                    "give each key a --tombstone of its own");
+        }
         files.stream().filter(file -> !file.equals(STANDARD_INPUT)).forEach(this::checkExists);
     }
 
@@ -92,7 +97,9 @@ final class InputLines implements AutoCloseable {
     }
 
     boolean isKeyboard() {
-        return files.contains(STANDARD_INPUT) && context.terminal().inIsTty();
+        return options.tombstones().isEmpty()
+                && files.contains(STANDARD_INPUT)
+                && context.terminal().inIsTty();
     }
 
     /**
@@ -147,6 +154,20 @@ final class InputLines implements AutoCloseable {
 
     /** @throws CliException if a line cannot be read */
     void forEach(Sink sink) {
+        if (options.tombstones().isEmpty()) {
+            readFiles(sink);
+            return;
+        }
+        long number = 0;
+        for (LogRecord tombstone : options.tombstones()) {
+            if (wanted.contains(++number)
+                    && !sink.accept(options.complete(new InputRecord(tombstone, number)), number)) {
+                return;
+            }
+        }
+    }
+
+    private void readFiles(Sink sink) {
         long number = 1;
         for (int i = 0; i < files.size() && number > 0; i++) {
             String file = files.get(i);

@@ -10,6 +10,7 @@ import io.quorate.client.LogRecord;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -66,6 +67,19 @@ public final class InputOptions {
     private @Nullable String keySeparator;
 
     @Option(
+            names = "--tombstone",
+            paramLabel = "KEY",
+            description = "Read no input, and append a record without a value for this key. A compacted topic then"
+                    + " forgets the key. May be repeated.")
+    private List<String> tombstones = List.of();
+
+    @Option(
+            names = "--null-value",
+            paramLabel = "TEXT",
+            description = "A line whose value is this text is a tombstone, as read --null-value prints it.")
+    private @Nullable String nullValue;
+
+    @Option(
             names = {"-H", "--header"},
             paramLabel = "NAME=VALUE",
             description = "A header for all records. May be repeated.")
@@ -107,6 +121,14 @@ public final class InputOptions {
                 Stream.of(key, keyField, keySeparator).filter(Objects::nonNull).count() <= 1,
                 "--key, --key-field and --key-separator each give the key",
                 "use one of them");
+        require(
+                tombstones.isEmpty()
+                        || Stream.of(key, keyField, keySeparator, format, encoding, nullValue)
+                                .allMatch(Objects::isNull),
+                "--tombstone gives the whole record, and reads no input",
+                "leave out the options for keys and input; --null-value finds tombstones in lines");
+        require(!tombstones.contains(""), "--tombstone is empty", "name a key");
+        require(nullValue == null || hasLines(), "--null-value needs lines", "--input json and wide keep tombstones");
         require(!"".equals(key), "--key is empty", "leave it out for records without a key");
         require(keyField == null || !keyField.isBlank(), "--key-field is empty", "name a column or field");
         require(keyField == null || !hasLines(), "--key-field needs CSV or JSON objects", "leave out --input");
@@ -179,8 +201,19 @@ public final class InputOptions {
         return Optional.ofNullable(splitter);
     }
 
+    /** The records that take the place of the input; empty if there is input. */
+    public List<LogRecord> tombstones() {
+        return tombstones.stream()
+                .map(deleted -> LogRecord.tombstone(deleted.getBytes(UTF_8)))
+                .toList();
+    }
+
+    @SuppressWarnings("NullAway") // the class file of LogRecord does not say that a value may be null
     public LogRecord recordOf(byte[] line) {
-        return splitter == null ? LogRecord.of(line) : splitter.split(line);
+        LogRecord record = splitter == null ? LogRecord.of(line) : splitter.split(line);
+        return nullValue != null && Arrays.equals(record.value(), nullValue.getBytes(UTF_8))
+                ? new LogRecord(record.key(), null, record.headers(), record.timestampMillis())
+                : record;
     }
 
     /** Adds the key and the headers that all records get. */

@@ -77,6 +77,13 @@ abstract class AbstractReadVerb extends ClientVerb {
             description = "With raw: print the key, if there is one, and SEP before the value.")
     private @Nullable String keySeparator;
 
+    @Option(
+            names = "--null-value",
+            paramLabel = "TEXT",
+            description =
+                    "With raw: print this as the value of a tombstone. A record that has it as its value ends the read.")
+    private @Nullable String nullValue;
+
     @Mixin
     private final ReplicaOptions replicas = new ReplicaOptions();
 
@@ -106,7 +113,7 @@ abstract class AbstractReadVerb extends ClientVerb {
     final int read(PartitionTarget where, Position from, boolean follow) {
         KeySeparator separator = keySeparator == null ? null : new KeySeparator(keySeparator);
         TimeKind time = by == null ? TimeKind.APPEND_TIME : TimeKind.parse(by);
-        RecordPrinter printer = new RecordPrinter(terminal(), where.topic(), format, separator, time);
+        RecordPrinter printer = new RecordPrinter(terminal(), where.topic(), format, separator, nullValue, time);
         ReplicaChoice choice = replicas.choice(session.isGiven(), follow || group != null);
         Selection selection = selection(from, time);
         if (group != null) {

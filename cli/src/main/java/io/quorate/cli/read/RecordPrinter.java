@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.read;
 
+import io.quorate.cli.base.CliException;
 import io.quorate.cli.data.KeySeparator;
 import io.quorate.cli.data.LineEnd;
 import io.quorate.cli.data.WideLine;
@@ -9,7 +10,9 @@ import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.TextBytes;
 import io.quorate.client.LogRecord;
 import io.quorate.client.ReceivedRecord;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -31,10 +34,22 @@ final class RecordPrinter {
     private final Format format;
     private final @Nullable KeySeparator keySeparator;
     private final TimeKind time;
+    private final byte @Nullable [] nullValue;
     private boolean owesNewline;
+    private boolean warnedOfTombstones;
 
-    /** @param keySeparator printed between key and value of a raw record; null: keys are not printed */
-    RecordPrinter(Terminal terminal, String topic, Format format, @Nullable KeySeparator keySeparator, TimeKind time) {
+    /**
+     * @param keySeparator printed between key and value of a raw record; null: keys are not printed
+     * @param nullValue printed as the value of a raw tombstone; null: nothing is, and a warning says so
+     */
+    RecordPrinter(
+            Terminal terminal,
+            String topic,
+            Format format,
+            @Nullable KeySeparator keySeparator,
+            @Nullable String nullValue,
+            TimeKind time) {
+        this.nullValue = nullValue == null ? null : nullValue.getBytes(StandardCharsets.UTF_8);
         this.terminal = terminal;
         this.topic = topic;
         this.format = format;
@@ -51,15 +66,38 @@ final class RecordPrinter {
             terminal.println(WideLine.format(topic, record, time.millisOf(record)));
             return;
         }
+        byte[] value = rawValueOf(record);
         if (owesNewline) {
             terminal.write('\n');
         }
-        byte[] line = keySeparator == null ? record.value() : keySeparator.join(record.key(), record.value());
+        byte[] line = keySeparator == null ? value : keySeparator.join(record.key(), value);
         terminal.write(line, 0, line.length);
         owesNewline = LineEnd.isNone(record.headers());
         if (!owesNewline) {
             terminal.write('\n');
         }
+    }
+
+    /** A line must not look like a tombstone unless it is one: {@code append} would delete its key. */
+    private byte[] rawValueOf(ReceivedRecord record) {
+        if (record.hasValue()) {
+            if (Arrays.equals(record.value(), nullValue)) {
+                throw CliException.usage(
+                        placeOf(record) + " has the text of --null-value as its value, and would look like a tombstone",
+                        "choose another text, or use -o wide or -o json");
+            }
+            return record.value();
+        }
+        if (nullValue == null && !warnedOfTombstones) {
+            warnedOfTombstones = true;
+            terminal.error("warning: " + placeOf(record) + " is a tombstone, which is printed like an empty value;"
+                    + " --null-value TEXT, -o wide and -o json tell them apart");
+        }
+        return nullValue == null ? record.value() : nullValue;
+    }
+
+    private String placeOf(ReceivedRecord record) {
+        return topic + "/" + record.partition() + "@" + record.offset();
     }
 
     private Map<String, Object> json(ReceivedRecord record) {
