@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  * @param floor the log has all records from here on
  * @param sweptOffset below it, the packs have each key at most once. The packs above are <em>dirty</em>
  * @param sweptMillis when the last sweep finished; 0 if none has
+ * @param sweptAwayBytes by how much that sweep has shrunk the packs
  * @param horizon the offset after the last tombstone that was removed; 0 if none was
  * @param packs by rising offsets
  * @param snapshot the file with the group's state at the floor
@@ -38,8 +39,7 @@ public record Manifest(
         long startOffset,
         long floor,
         long sweptOffset,
-        long sweptMillis,
-        long horizon,
+        long sweptMillis, long sweptAwayBytes, long horizon,
         List<Pack> packs,
         Optional<BaseFile> snapshot,
         List<Break> breaks,
@@ -50,12 +50,7 @@ public record Manifest(
             StepName.NONE,
             EntryId.NONE,
             EntryId.NONE,
-            0,
-            0,
-            0,
-            0,
-            0,
-            List.of(),
+            0, 0, 0, 0, 0, 0, List.of(),
             Optional.empty(),
             List.of(),
             List.of());
@@ -64,7 +59,7 @@ public record Manifest(
     static final String SNAPSHOT_SUFFIX = ".snapshot";
 
     private static final String MAGIC = "QRTMANI\n";
-    private static final int FIXED_BYTES = Blocks.HEAD_BYTES + 3 * StepName.BYTES + 10 * Long.BYTES + 3 * Integer.BYTES;
+    private static final int FIXED_BYTES = Blocks.HEAD_BYTES + 3 * StepName.BYTES + 11 * Long.BYTES + 3 * Integer.BYTES;
     private static final int BREAK_BYTES = 6 * Long.BYTES;
     private static final int CONFIRMED_BYTES = 2 * Long.BYTES;
 
@@ -178,8 +173,11 @@ public record Manifest(
         });
     }
 
-    public Manifest withSweptMillis(long millis) {
-        return with(next -> next.sweptMillis = millis);
+    public Manifest withLastSweep(long millis, long bytes) {
+        return with(next -> {
+            next.sweptMillis = millis;
+            next.sweptAwayBytes = bytes;
+        });
     }
 
     public Manifest withFloorEntry(EntryId entry) {
@@ -209,8 +207,7 @@ public record Manifest(
                 next.startOffset,
                 next.floor,
                 next.sweptOffset,
-                next.sweptMillis,
-                next.horizon,
+                next.sweptMillis, next.sweptAwayBytes, next.horizon,
                 next.packs,
                 next.snapshot,
                 next.breaks,
@@ -226,6 +223,7 @@ public record Manifest(
         long floor = floor();
         long sweptOffset = sweptOffset();
         long sweptMillis = sweptMillis();
+        long sweptAwayBytes = sweptAwayBytes();
         long horizon = horizon();
         List<Pack> packs = packs();
         Optional<BaseFile> snapshot = snapshot();
@@ -251,7 +249,7 @@ public record Manifest(
         out.putLong(startOffset)
                 .putLong(floor)
                 .putLong(sweptOffset)
-                .putLong(sweptMillis)
+                .putLong(sweptMillis).putLong(sweptAwayBytes)
                 .putLong(horizon);
         out.putInt(packs.size());
         packs.forEach(pack -> pack.write(out));
@@ -289,8 +287,7 @@ public record Manifest(
                     in.getLong(),
                     in.getLong(),
                     in.getLong(),
-                    in.getLong(),
-                    readList(in, Pack::read),
+                    in.getLong(), in.getLong(), readList(in, Pack::read),
                     Optional.of(new BaseFile(StepName.read(in) + SNAPSHOT_SUFFIX, in.getLong()))
                             .filter(file -> file.bytes() > 0),
                     readList(in, Manifest::readBreak),

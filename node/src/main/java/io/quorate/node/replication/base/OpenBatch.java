@@ -13,32 +13,45 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import io.quorate.wire.BatchHeader;
 
 /**
  * A batch whose records are decompressed and checked. If one of them is malformed, the whole batch is
  * <em>undecodable</em>: it shows no records, so compaction keeps it and it replaces nothing.
  */
 public final class OpenBatch {
+    private static final long NO_TIME = -1;
+
     private final StoredBatch stored;
     private final @Nullable RecordBatch records;
+    private final long maxRecordMillis;
 
-    private OpenBatch(StoredBatch stored, @Nullable RecordBatch records) {
+    private OpenBatch(StoredBatch stored, @Nullable RecordBatch records, long maxRecordMillis) {
         this.stored = stored;
         this.records = records;
+        this.maxRecordMillis = maxRecordMillis;
     }
 
     /** @throws io.quorate.wire.CodecUnavailableException if this node cannot decompress the batch */
     public static OpenBatch of(StoredBatch stored) {
+        BatchHeader header = BatchHeader.read(stored.payload().array(), stored.payload().arrayOffset());
+        long maxMillis = NO_TIME;
         try {
             RecordBatch records = stored.open();
-            RecordCursor record = records.cursor();
-            while (record.next()) {
-                // The cursor checks each record that it passes.
+            for (RecordCursor record = records.cursor(); record.next(); ) {
+                boolean hasNone = record.timestamp() == 0 && header.baseTimestamp() == NO_TIME;
+                maxMillis = Math.max(maxMillis, hasNone ? NO_TIME : record.timestamp());
             }
-            return new OpenBatch(stored, records);
+            return new OpenBatch(stored, records, maxMillis);
         } catch (InvalidBatchException malformed) {
-            return new OpenBatch(stored, null);
+            long claimed = header.maxTimestamp() == NO_TIME ? stored.appendTimeMillis() : header.maxTimestamp();
+            return new OpenBatch(stored, null, Math.max(maxMillis, Math.max(header.baseTimestamp(), claimed)));
         }
+    }
+
+    /** The highest timestamp, as a search by time sees it: malformed records count by their header. -1 for none. */
+    long maxRecordMillis() {
+        return maxRecordMillis;
     }
 
     public StoredBatch stored() {

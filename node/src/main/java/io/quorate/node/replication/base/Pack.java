@@ -19,7 +19,7 @@ import java.nio.ByteBuffer;
  * @param batchBytes the size of the content before the marks
  * @param firstTombstoneOffset {@link #NO_OFFSET} if it has none
  * @param firstUndecodableOffset of the first batch whose records are malformed; {@link #NO_OFFSET} if it has none
- * @param maxRecordMillis no record has a higher timestamp; {@link Long#MAX_VALUE} if a batch is undecodable
+ * @param maxRecordMillis see {@link OpenBatch#maxRecordMillis}
  */
 public record Pack(
         StepName step,

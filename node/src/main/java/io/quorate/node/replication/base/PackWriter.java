@@ -77,12 +77,12 @@ public final class PackWriter implements AutoCloseable {
         records += batch.recordCount();
         minAppendMillis = Math.min(minAppendMillis, batch.appendTimeMillis());
         maxAppendMillis = Math.max(maxAppendMillis, batch.appendTimeMillis());
+        maxRecordMillis = Math.max(maxRecordMillis, open.maxRecordMillis());
         open.forEach(record -> note(record, position));
         if (!open.isDecodable()) {
             undecodableBatches++;
             firstUndecodableOffset = Math.min(firstUndecodableOffset, batch.baseOffset());
-            maxRecordMillis = Long.MAX_VALUE;
-        }
+            }
     }
 
     private void mark(long position, StoredBatch batch) {
@@ -97,7 +97,6 @@ public final class PackWriter implements AutoCloseable {
     }
 
     private void note(RecordCursor record, long position) {
-        maxRecordMillis = Math.max(maxRecordMillis, record.timestamp());
         if (!record.hasKey()) {
             keylessRecords++;
             return;
