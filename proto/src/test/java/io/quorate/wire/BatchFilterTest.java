@@ -36,7 +36,12 @@ class BatchFilterTest {
 
     private static RecordBatch open(BatchFilter.Piece piece) throws InvalidBatchException {
         int holes = (int) (piece.nextOffset() - piece.baseOffset() - piece.recordCount());
-        return RecordBatch.at(piece.baseOffset(), holes, piece.bytes().array(), 0, piece.bytes().limit());
+        return RecordBatch.at(
+                piece.baseOffset(),
+                holes,
+                piece.bytes().array(),
+                0,
+                piece.bytes().limit());
     }
 
     private static List<Long> offsets(List<BatchFilter.Piece> pieces) throws InvalidBatchException {
@@ -50,8 +55,12 @@ class BatchFilterTest {
     }
 
     private static MutableRecordBatch forKafka(BatchFilter.Piece piece) {
-        ByteBuffer bytes = ByteBuffer.wrap(Arrays.copyOf(piece.bytes().array(), piece.bytes().limit()));
-        MutableRecordBatch batch = MemoryRecords.readableRecords(bytes.putLong(0, piece.baseOffset())).batches().iterator().next();
+        ByteBuffer bytes = ByteBuffer.wrap(
+                Arrays.copyOf(piece.bytes().array(), piece.bytes().limit()));
+        MutableRecordBatch batch = MemoryRecords.readableRecords(bytes.putLong(0, piece.baseOffset()))
+                .batches()
+                .iterator()
+                .next();
         batch.ensureValid();
         return batch;
     }
@@ -62,7 +71,8 @@ class BatchFilterTest {
             List<RecordHeader> headers = Arrays.stream(record.headers())
                     .map(header -> new RecordHeader(header.key(), header.value()))
                     .toList();
-            records.add(record.offset() + " " + Batches.show(record.timestamp(), bytes(record.key()), bytes(record.value()), headers));
+            records.add(record.offset() + " "
+                    + Batches.show(record.timestamp(), bytes(record.key()), bytes(record.value()), headers));
         }
         return records;
     }
@@ -73,7 +83,9 @@ class BatchFilterTest {
 
     private static List<String> expected(byte[] batch, BitSet kept) throws InvalidBatchException {
         List<String> all = Batches.read(batch);
-        return kept.stream().mapToObj(index -> (BASE + index) + " " + all.get(index)).toList();
+        return kept.stream()
+                .mapToObj(index -> (BASE + index) + " " + all.get(index))
+                .toList();
     }
 
     @ParameterizedTest
@@ -100,7 +112,11 @@ class BatchFilterTest {
         // From 64 bytes on, a length of version 2 needs one more byte.
         byte[] field = Batches.bytes("x".repeat(100));
         for (int i = 0; i < 4; i++) {
-            builder.append(50 - i, i == 1 ? null : field, field, Collections.nCopies(40 * i, new RecordHeader("n".repeat(64), field)));
+            builder.append(
+                    50 - i,
+                    i == 1 ? null : field,
+                    field,
+                    Collections.nCopies(40 * i, new RecordHeader("n".repeat(64), field)));
         }
         byte[] batch = builder.build(-5, 70_000, 1L << 40);
 
@@ -138,7 +154,8 @@ class BatchFilterTest {
         BitSet kept = new BitSet();
         kept.set(1, count);
 
-        List<BatchFilter.Piece> pieces = keep(Batches.around(Compression.LZ4, count, Arrays.copyOf(compressed.array(), compressed.size())), kept);
+        List<BatchFilter.Piece> pieces = keep(
+                Batches.around(Compression.LZ4, count, Arrays.copyOf(compressed.array(), compressed.size())), kept);
 
         assertEquals(LongStream.range(BASE + 1, BASE + count).boxed().toList(), offsets(pieces));
         assertTrue(pieces.stream().allMatch(piece -> piece.bytes().limit() <= 512 << 10));

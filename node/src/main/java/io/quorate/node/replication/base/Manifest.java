@@ -39,7 +39,9 @@ public record Manifest(
         long startOffset,
         long floor,
         long sweptOffset,
-        long sweptMillis, long sweptAwayBytes, long horizon,
+        long sweptMillis,
+        long sweptAwayBytes,
+        long horizon,
         List<Pack> packs,
         Optional<BaseFile> snapshot,
         List<Break> breaks,
@@ -50,7 +52,13 @@ public record Manifest(
             StepName.NONE,
             EntryId.NONE,
             EntryId.NONE,
-            0, 0, 0, 0, 0, 0, List.of(),
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            List.of(),
             Optional.empty(),
             List.of(),
             List.of());
@@ -207,7 +215,9 @@ public record Manifest(
                 next.startOffset,
                 next.floor,
                 next.sweptOffset,
-                next.sweptMillis, next.sweptAwayBytes, next.horizon,
+                next.sweptMillis,
+                next.sweptAwayBytes,
+                next.horizon,
                 next.packs,
                 next.snapshot,
                 next.breaks,
@@ -249,7 +259,8 @@ public record Manifest(
         out.putLong(startOffset)
                 .putLong(floor)
                 .putLong(sweptOffset)
-                .putLong(sweptMillis).putLong(sweptAwayBytes)
+                .putLong(sweptMillis)
+                .putLong(sweptAwayBytes)
                 .putLong(horizon);
         out.putInt(packs.size());
         packs.forEach(pack -> pack.write(out));
@@ -287,7 +298,9 @@ public record Manifest(
                     in.getLong(),
                     in.getLong(),
                     in.getLong(),
-                    in.getLong(), in.getLong(), readList(in, Pack::read),
+                    in.getLong(),
+                    in.getLong(),
+                    readList(in, Pack::read),
                     Optional.of(new BaseFile(StepName.read(in) + SNAPSHOT_SUFFIX, in.getLong()))
                             .filter(file -> file.bytes() > 0),
                     readList(in, Manifest::readBreak),

@@ -4,6 +4,7 @@ package io.quorate.node.replication.base;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchFilter;
+import io.quorate.wire.BatchHeader;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
@@ -13,7 +14,6 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import io.quorate.wire.BatchHeader;
 
 /**
  * A batch whose records are decompressed and checked. If one of them is malformed, the whole batch is
@@ -34,7 +34,8 @@ public final class OpenBatch {
 
     /** @throws io.quorate.wire.CodecUnavailableException if this node cannot decompress the batch */
     public static OpenBatch of(StoredBatch stored) {
-        BatchHeader header = BatchHeader.read(stored.payload().array(), stored.payload().arrayOffset());
+        BatchHeader header =
+                BatchHeader.read(stored.payload().array(), stored.payload().arrayOffset());
         long maxMillis = NO_TIME;
         try {
             RecordBatch records = stored.open();

@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
  *   batches    each after a header: offsets, generation, append time
  *   marks      a sparse index of the batches, by offset and append time
  *   keys       sorted by their hash; each with the number of its record and the position of its batch
+ *   row        at the end of the last block, in case the manifest is lost
  * </pre>
  *
  * @param part counts the packs of the step, from 0
@@ -66,7 +67,11 @@ public record Pack(
 
     /** The size of the file. */
     public long bytes() {
-        return Blocks.fileBytes(positionOfKey(keys));
+        return Blocks.fileBytes(positionOfKey(keys) + ROW_BYTES);
+    }
+
+    static long positionOfRow(long fileBytes) {
+        return fileBytes / Blocks.BYTES * Blocks.CONTENT_BYTES - ROW_BYTES;
     }
 
     long positionOfMark(int mark) {

@@ -82,7 +82,7 @@ public final class PackWriter implements AutoCloseable {
         if (!open.isDecodable()) {
             undecodableBatches++;
             firstUndecodableOffset = Math.min(firstUndecodableOffset, batch.baseOffset());
-            }
+        }
     }
 
     private void mark(long position, StoredBatch batch) {
@@ -150,8 +150,7 @@ public final class PackWriter implements AutoCloseable {
             fields.putLong(hash.high()).putLong(hash.low()).putLong(keys.position(number) << Pack.NUMBER_BITS | number);
             writeFields();
         }
-        out.commit();
-        return new Pack(
+        Pack pack = new Pack(
                 step,
                 part,
                 marks.get(0).baseOffset(),
@@ -168,6 +167,12 @@ public final class PackWriter implements AutoCloseable {
                 minAppendMillis,
                 maxAppendMillis,
                 maxRecordMillis);
+        int padding = (int) (Pack.positionOfRow(pack.bytes()) - out.contentBytes());
+        ByteBuffer row = ByteBuffer.allocate(padding + Pack.ROW_BYTES).position(padding);
+        pack.write(row);
+        out.write(Payload.wrap(row.array()));
+        out.commit();
+        return pack;
     }
 
     private void writeFields() {

@@ -37,7 +37,8 @@ import org.junit.jupiter.api.Test;
 @DisplayName("The files of a base")
 class BaseFilesTest {
     private static final Path DIRECTORY = Path.of("/data/bases/1");
-    private static final Snapshot SNAPSHOT = new Snapshot(new EntryId(2, 9), 11, Payload.utf8("state"), Payload.utf8("members"));
+    private static final Snapshot SNAPSHOT =
+            new Snapshot(new EntryId(2, 9), 11, Payload.utf8("state"), Payload.utf8("members"));
 
     private final SimulatedDisk disk = new SimulatedDisk(1);
     private final DirectoryShelf shelf = new DirectoryShelf(disk, DIRECTORY);
@@ -45,7 +46,8 @@ class BaseFilesTest {
     /** Has a value in each field, a hole in a batch, a batch over two blocks, and an undecodable one. */
     private static Builder sample(Shelf shelf) {
         History log = new History().append("gone=1", "a=1", "b=1", "c=1").append("gone", "b=" + "v".repeat(5_000));
-        Builder builder = new Builder(shelf, PackLimits.DEFAULT).pack(log, 1, 6).sweep(0).sweep(6);
+        Builder builder =
+                new Builder(shelf, PackLimits.DEFAULT).pack(log, 1, 6).sweep(0).sweep(6);
         builder.pack(log.append("=keyless", "c").appendUndecodable("d").append("a=2"));
         StepName name = builder.nextName();
         return builder.use(builder.manifest()
@@ -69,7 +71,9 @@ class BaseFilesTest {
             if (target != null) {
                 Files.write(Path.of(target, name), bytes);
             }
-            try (InputStream in = target != null ? Files.newInputStream(Path.of(target, name)) : BaseFilesTest.class.getResourceAsStream("/fixtures/base-1/" + name)) {
+            try (InputStream in = target != null
+                    ? Files.newInputStream(Path.of(target, name))
+                    : BaseFilesTest.class.getResourceAsStream("/fixtures/base-1/" + name)) {
                 old.plant(shelf.pathOf(name), requireNonNull(in, name).readAllBytes());
             }
             assertArrayEquals(old.contents(shelf.pathOf(name)), bytes, name);
@@ -111,10 +115,12 @@ class BaseFilesTest {
     }
 
     @Test
-    @DisplayName("report a flipped bit, an unreadable block, a lost end, another file's bytes and a lost file as damage")
+    @DisplayName(
+            "report a flipped bit, an unreadable block, a lost end, another file's bytes and a lost file as damage")
     void damage() {
         Manifest manifest = sample(shelf).manifest();
-        for (BaseFile file : Stream.concat(manifest.files().stream(), Stream.of(manifest.file())).toList()) {
+        for (BaseFile file : Stream.concat(manifest.files().stream(), Stream.of(manifest.file()))
+                .toList()) {
             Path path = shelf.pathOf(file.name());
             byte[] good = disk.contents(path);
             for (int at = 0; at < good.length; at += 13) {
@@ -167,7 +173,8 @@ class BaseFilesTest {
     @DisplayName("sort keys by their whole hash, also if the hashes start alike")
     void hashesThatStartAlike() {
         KeyTable keys = new KeyTable();
-        for (KeyHash hash : List.of(new KeyHash(-1, 0), new KeyHash(7, -1), new KeyHash(7, 1), new KeyHash(6, 2), new KeyHash(7, 1))) {
+        for (KeyHash hash : List.of(
+                new KeyHash(-1, 0), new KeyHash(7, -1), new KeyHash(7, 1), new KeyHash(6, 2), new KeyHash(7, 1))) {
             keys.add(hash, 0);
         }
 

@@ -86,7 +86,9 @@ final class Builder {
     }
 
     List<History.Item> items() {
-        return batches().stream().flatMap(batch -> History.itemsOf(batch).stream()).toList();
+        return batches().stream()
+                .flatMap(batch -> History.itemsOf(batch).stream())
+                .toList();
     }
 
     List<Long> offsets() {

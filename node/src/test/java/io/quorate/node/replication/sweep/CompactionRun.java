@@ -57,7 +57,8 @@ public final class CompactionRun {
             throw new IllegalArgumentException(args[0] + " is not empty");
         }
         Compression codec = Compression.named(args.length > 3 ? args[3] : "none");
-        new CompactionRun(Integer.parseInt(args[1]), Integer.parseInt(args[2]), codec, new Builder(shelf, limits)).run(limits);
+        new CompactionRun(Integer.parseInt(args[1]), Integer.parseInt(args[2]), codec, new Builder(shelf, limits))
+                .run(limits);
         shelf.deleteAll();
     }
 
@@ -80,7 +81,8 @@ public final class CompactionRun {
             builder.base().findKey(key(i * 7_919L % keys)).orElseThrow();
         }
         List<Pack> packs = builder.manifest().packs();
-        System.out.printf(Locale.ROOT, "look-up: %d us in %d packs%n", (System.nanoTime() - start) / 5_000_000, packs.size());
+        System.out.printf(
+                Locale.ROOT, "look-up: %d us in %d packs%n", (System.nanoTime() - start) / 5_000_000, packs.size());
         System.out.println(packs.stream().mapToLong(Pack::records).sum() + " records are left");
     }
 
@@ -91,8 +93,12 @@ public final class CompactionRun {
     private void report(String work, long startNanos, long bytes) {
         double seconds = (System.nanoTime() - startNanos - otherNanos) / 1e9;
         System.out.printf(
-                Locale.ROOT, "%s: %.0f MB/s, %.0f records/s, at most %d MiB alive%n",
-                work, bytes / seconds / 1e6, endOffset() / seconds, mostLiveBytes >> 20);
+                Locale.ROOT,
+                "%s: %.0f MB/s, %.0f records/s, at most %d MiB alive%n",
+                work,
+                bytes / seconds / 1e6,
+                endOffset() / seconds,
+                mostLiveBytes >> 20);
         otherNanos = 0;
         mostLiveBytes = 0;
     }
@@ -117,7 +123,8 @@ public final class CompactionRun {
             }
             batch.append(at, key(at < keys ? at : 2 * (at - keys)), value, List.of());
         }
-        StoredBatch stored = new StoredBatch(base, next, batch.recordCount(), 1, base, Payload.wrap(batch.build(0, 0, 0)));
+        StoredBatch stored =
+                new StoredBatch(base, next, batch.recordCount(), 1, base, Payload.wrap(batch.build(0, 0, 0)));
         otherNanos += System.nanoTime() - start;
         return List.of(stored);
     }
@@ -154,7 +161,9 @@ public final class CompactionRun {
     private void measureMemory() {
         long start = System.nanoTime();
         ManagementFactory.getMemoryMXBean().gc();
-        mostLiveBytes = Math.max(mostLiveBytes, ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+        mostLiveBytes = Math.max(
+                mostLiveBytes,
+                ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
         otherNanos += System.nanoTime() - start;
     }
 }

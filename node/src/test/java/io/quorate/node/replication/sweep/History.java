@@ -46,7 +46,11 @@ final class History implements PackStep.Source {
         RecordBatchBuilder batch = RecordBatchBuilder.version2(0, BatchCompressor.NONE);
         for (String record : records) {
             String[] parts = record.split("=", -1);
-            batch.append(7, parts[0].isEmpty() ? null : bytes(parts[0]), parts.length == 1 ? null : bytes(parts[1]), List.of());
+            batch.append(
+                    7,
+                    parts[0].isEmpty() ? null : bytes(parts[0]),
+                    parts.length == 1 ? null : bytes(parts[1]),
+                    List.of());
         }
         return append(batch.build(0, 0, 0), records.length, 1_000 + endOffset);
     }
@@ -87,8 +91,8 @@ final class History implements PackStep.Source {
     }
 
     private History append(byte[] batch, int count, long appendMillis) {
-        StoredBatch stored =
-                new StoredBatch(endOffset, endOffset + count, count, 1 + endOffset / 50, appendMillis, Payload.wrap(batch));
+        StoredBatch stored = new StoredBatch(
+                endOffset, endOffset + count, count, 1 + endOffset / 50, appendMillis, Payload.wrap(batch));
         batches.put(endOffset, stored);
         items.addAll(itemsOf(stored));
         endOffset += count;
@@ -97,7 +101,9 @@ final class History implements PackStep.Source {
 
     @Override
     public List<StoredBatch> read(long offset, int maxBytes) {
-        return batches.tailMap(batches.floorKey(offset)).values().stream().limit(1 + maxBytes / 1_000).toList();
+        return batches.tailMap(batches.floorKey(offset)).values().stream()
+                .limit(1 + maxBytes / 1_000)
+                .toList();
     }
 
     /** An undecodable batch is one item, at its last offset. */
@@ -110,12 +116,20 @@ final class History implements PackStep.Source {
                         record.hasKey() ? text(record.key()) : null,
                         record.hasKey() && !record.hasValue(),
                         false,
-                        text(record.value()) + " " + record.timestamp() + " " + batch.generation() + " " + batch.appendTimeMillis()
-                                + record.headers().stream().map(header -> header.name() + text(header.value())).toList()));
+                        text(record.value()) + " " + record.timestamp() + " " + batch.generation() + " "
+                                + batch.appendTimeMillis()
+                                + record.headers().stream()
+                                        .map(header -> header.name() + text(header.value()))
+                                        .toList()));
             }
             return items;
         } catch (InvalidBatchException malformed) {
-            return List.of(new Item(batch.nextOffset() - 1, null, false, true, text(batch.payload().toByteArray())));
+            return List.of(new Item(
+                    batch.nextOffset() - 1,
+                    null,
+                    false,
+                    true,
+                    text(batch.payload().toByteArray())));
         }
     }
 

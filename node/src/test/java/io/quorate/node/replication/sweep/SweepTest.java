@@ -77,7 +77,8 @@ class SweepTest {
     @DisplayName("joins small packs, and does not rewrite a large one that loses nothing")
     void joinsSmallPacks() {
         Builder small = new Builder(shelf, new PackLimits(1 << 20, 8, 128, 100));
-        Pack large = small.pack(log.append("a=1", "b=1", "c=1")).manifest().packs().get(0);
+        Pack large =
+                small.pack(log.append("a=1", "b=1", "c=1")).manifest().packs().get(0);
         for (int i = 0; i < 5; i++) {
             small.pack(log.append("k" + i + "=1"));
         }
@@ -92,7 +93,10 @@ class SweepTest {
     @DisplayName("refuses to go on with a sweep if the manifest of one of its steps was not used")
     void skippedStepIsNoticed() {
         Builder small = new Builder(shelf, new PackLimits(1 << 20, 2, 128, 100));
-        small.pack(log.append("a=1", "b=1").append("c=1", "d=1").append("e=1", "f=1").append("a", "e"));
+        small.pack(log.append("a=1", "b=1")
+                .append("c=1", "d=1")
+                .append("e=1", "f=1")
+                .append("a", "e"));
         Sweep sweep = small.newSweep(0, 0);
         try (Step unused = sweep.nextStep(small.nextName())) {
             while (!unused.isDone()) {
@@ -153,7 +157,10 @@ class SweepTest {
     @DisplayName("loses no key and brings none back if the power fails at any file operation")
     void crashAtEachOperation(CrashPolicy policy) {
         PackLimits limits = new PackLimits(1 << 20, 3, 2, 100);
-        log.append("a=1", "b=1", "c=1").append("d=1", "a", "e=1").append("b=2", "f=1").append("d", "c=2", "g=1");
+        log.append("a=1", "b=1", "c=1")
+                .append("d=1", "a", "e=1")
+                .append("b=2", "f=1")
+                .append("d", "c=2", "g=1");
         for (int operation = 1; ; operation++) {
             SimulatedDisk failing = new SimulatedDisk(operation);
             failing.setCrashPolicy(policy);
@@ -169,8 +176,12 @@ class SweepTest {
                 long floor = second.manifest().floor();
                 assertFalse(first.manifest().isNewerThan(second.manifest()), "operation " + operation);
                 assertEquals(table(log.items(), floor), table(second.items(), floor), "operation " + operation);
-                assertEquals(List.of(5L, 6L, 7L, 9L, 10L), second.pack(log).sweep(ALL).sweep(ALL).offsets());
-                assertEquals(second.manifest().files().size() + 1, second.base().shelf().list().size());
+                assertEquals(
+                        List.of(5L, 6L, 7L, 9L, 10L),
+                        second.pack(log).sweep(ALL).sweep(ALL).offsets());
+                assertEquals(
+                        second.manifest().files().size() + 1,
+                        second.base().shelf().list().size());
             }
         }
     }
