@@ -70,7 +70,7 @@ final class History implements PackStep.Source {
 
     void appendRandom(Random random, int keys) {
         boolean isVersion1 = random.nextInt(5) == 0;
-        Compression codec = Compression.values()[random.nextInt(Compression.values().length)];
+        Compression codec = List.of(Compression.values()).get(random.nextInt(Compression.values().length));
         RecordBatchBuilder batch =
                 isVersion1 ? new RecordBatchBuilder(0) : RecordBatchBuilder.version2(0, new BatchCompressor(codec));
         int count = 1 + random.nextInt(random.nextBoolean() ? 3 : 25);
