@@ -78,7 +78,9 @@ public final class CompactionRun {
 
         start = System.nanoTime();
         for (int i = 0; i < 5_000; i++) {
-            builder.base().findKey(key(i * 7_919L % keys)).orElseThrow();
+            if (builder.base().findKey(key(i * 7_919L % keys)).isEmpty()) {
+                throw new IllegalStateException("a key is lost");
+            }
         }
         List<Pack> packs = builder.manifest().packs();
         System.out.printf(
