@@ -56,8 +56,8 @@ class ArchitectureTest {
             "io.quorate.node.server..");
 
     /** The packages of a node's replication. Each uses only those before it. */
-    private static final List<String> REPLICATION =
-            List.of("base", "sweep", "group", "disk", "replica", "timestamps", "partition", "repair", "hosting");
+    private static final List<String> REPLICATION = List.of(
+            "base", "sweep", "group", "disk", "replica", "timestamps", "partition", "compaction", "repair", "hosting");
 
     /** The internal packages of the log store. Each uses only those before it. */
     private static final List<String> LOG_STORE = List.of("format", "write", "journal", "recovery", "log", "inspect");

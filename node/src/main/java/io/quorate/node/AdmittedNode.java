@@ -267,6 +267,7 @@ final class AdmittedNode {
         metadata = openRegistry(context, registryLog, known, contacts, guard, seams.prng());
         metadata.startGroupIdsAt(() -> life.get().groupId());
 
+        replicas.checkSettingsWith(metadata::whenCurrent);
         all = new AllReplicas(metadata, replicas);
         groups = new ConsumerGroups(
                 context,

@@ -8,6 +8,7 @@ import java.util.List;
  *
  * @param floor records below this offset are in the base
  * @param baseBytes of the packs on this disk
+ * @param baseRecords in these packs
  * @param cleanBytes of the packs that a sweep has finished: no record there replaces another
  * @param dirtyBytes of the other packs, and of the log above the floor
  * @param lastSweepMillis when the last sweep finished; 0: never
@@ -21,6 +22,7 @@ import java.util.List;
 public record CompactionStatus(
         long floor,
         long baseBytes,
+        long baseRecords,
         long cleanBytes,
         long dirtyBytes,
         long lastSweepMillis,

@@ -213,6 +213,11 @@ final class VirtualNode {
                 && process.sources.metadata().view().role() == ClusterView.ReplicaRole.LEADER;
     }
 
+    /** Null until the node is admitted. */
+    Sources sources() {
+        return process.sources;
+    }
+
     EventLoop loop() {
         return process;
     }

@@ -14,6 +14,8 @@ import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.OpenLogs;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.InternalTopic;
+import io.quorate.node.replication.base.HeldBase;
+import io.quorate.node.replication.compaction.BaseFiles;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.FileRoom;
@@ -253,6 +255,26 @@ public final class GroupDirectories {
         return read(name.groupId(), own.isPresent() ? withSegmentsOf(own.getAsInt()) : config.asOneOf(replicas));
     }
 
+    record Opened(GroupLog log, HeldBase base) {}
+
+    /** Finds the base of an open log. After a failure the log is closed. */
+    Opened withBase(long groupId, GroupLog log) {
+        try {
+            return new Opened(log, bases().open(groupId, log.store().firstOffset()));
+        } catch (StorageException unusable) {
+            log.store().close();
+            throw unusable;
+        }
+    }
+
+    BaseFiles bases() {
+        return new BaseFiles(disk, root());
+    }
+
+    int segmentBytes() {
+        return config.segmentBytes();
+    }
+
     /** The tenures that decide whether a partition's log is opened, removed or set aside. */
     Tenures tenures() {
         return tenures;
@@ -289,6 +311,13 @@ public final class GroupDirectories {
         return List.copyOf(groups);
     }
 
+    /** Like {@link #groups}, with those of which a crash has left only a base. */
+    List<Long> groupsWithFiles() {
+        Set<Long> groups = new TreeSet<>(groups());
+        groups.addAll(bases().groups());
+        return List.copyOf(groups);
+    }
+
     /** Like {@link #groups}, without the logs that only the journal has. */
     public static List<Long> groupsWithDirectory(Disk disk, DataDirectory dataDirectory) {
         Path all = Objects.requireNonNull(dataDirectory.groupDirectory(0).getParent());
@@ -316,7 +345,7 @@ public final class GroupDirectories {
     }
 
     /**
-     * Removes the group's log from the journal, and its directory if it has one.
+     * Removes the group's log from the journal, its directory if it has one, and its base.
      *
      * <p>{@link #REMOVAL_MARK} is created first and deleted last, both durably. So a half-removed log is not mistaken
      * for a damaged one after a crash. Such a log may be opened again, because a restarted node replays the registry
@@ -328,6 +357,7 @@ public final class GroupDirectories {
         Path directory = dataDirectory.groupDirectory(groupId);
         try {
             if (!disk.exists(directory)) {
+                bases().remove(groupId);
                 journal.forget(groupId);
                 return;
             }
@@ -338,6 +368,7 @@ public final class GroupDirectories {
             disk.forceDirectory(directory);
             // Only after the mark: without the journal, the files lack votes and entries.
             journal.forget(groupId);
+            bases().remove(groupId);
             for (String file : disk.list(directory)) {
                 if (!file.equals(REMOVAL_MARK)) {
                     disk.delete(directory.resolve(file));

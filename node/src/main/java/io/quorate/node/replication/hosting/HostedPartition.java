@@ -2,16 +2,62 @@
 package io.quorate.node.replication.hosting;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.Compaction;
+import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.base.HeldBase;
+import io.quorate.node.replication.compaction.BaseKeeper;
+import io.quorate.node.replication.compaction.Compactor;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** Hosts the replica of a partition with records. */
-record HostedPartition(PartitionReplica partition) implements HostedReplica {
+/** Hosts the replica of a partition with records, and the keeper of its base. */
+final class HostedPartition implements HostedReplica {
+    private final PartitionReplica partition;
+    private final Compactor compactor;
+
+    /** Null until the topic is compacted, or any replica turns out to have a base. */
+    private @Nullable BaseKeeper keeper;
+
+    private boolean mayRecycle;
+
+    /** Whether replaced values must be off the disk by a certain time. A reused file would keep them. */
+    private boolean erases;
+
+    HostedPartition(
+            PartitionReplica partition,
+            Compactor compactor,
+            HeldBase base,
+            TopicSettings settings,
+            boolean mayRecycle) {
+        this.partition = partition;
+        this.compactor = compactor;
+        this.mayRecycle = mayRecycle;
+        if (base.floor() > 0) {
+            replica().hold(base);
+            keeper();
+        }
+        configureCompaction(settings.compaction());
+    }
+
+    PartitionReplica partition() {
+        return partition;
+    }
+
+    private BaseKeeper keeper() {
+        if (keeper == null) {
+            keeper = new BaseKeeper(partition, compactor);
+        }
+        return keeper;
+    }
+
     @Override
     public Replica replica() {
         return partition.replica();
@@ -25,6 +71,33 @@ record HostedPartition(PartitionReplica partition) implements HostedReplica {
     @Override
     public void configure(TopicSettings settings) {
         partition.configure(settings);
+        configureCompaction(settings.compaction());
+    }
+
+    private void configureCompaction(Optional<Compaction> compaction) {
+        if (compaction.isPresent() || keeper != null) {
+            keeper().configure(compaction);
+        }
+        if (erases
+                != compaction
+                        .filter(found -> found.maxLagMillis() < Long.MAX_VALUE)
+                        .isPresent()) {
+            erases = !erases;
+            partition.setErasing(erases);
+            setRecycling(mayRecycle);
+        }
+    }
+
+    @Override
+    public void setRecycling(boolean allowed) {
+        mayRecycle = allowed;
+        replica().store().setRecycling(allowed && !erases);
+    }
+
+    @Override
+    public boolean admits(NodeId from, PeerMessage.ForGroup message) {
+        return (keeper == null && message.floor() == 0)
+                || replica().answer(() -> keeper().admits(from, message), () -> false);
     }
 
     @Override
@@ -33,7 +106,24 @@ record HostedPartition(PartitionReplica partition) implements HostedReplica {
     }
 
     @Override
+    public void stepRepair(NodeId from, PeerMessage.Repair message) {
+        if (message instanceof PeerMessage.OfBase ofBase) {
+            replica().run(() -> keeper().step(from, ofBase));
+        } else if (!(message instanceof PeerMessage.RepairSnapshotPiece piece) || admits(from, piece)) {
+            replica().stepRepair(from, message);
+        }
+    }
+
+    private boolean admits(NodeId from, PeerMessage.RepairSnapshotPiece piece) {
+        return (keeper == null && piece.floor() == 0)
+                || replica().answer(() -> keeper().admits(from, piece), () -> false);
+    }
+
+    @Override
     public void housekeep() {
+        if (keeper != null) {
+            replica().run(keeper::housekeep);
+        }
         partition.housekeep();
     }
 
@@ -43,7 +133,17 @@ record HostedPartition(PartitionReplica partition) implements HostedReplica {
     }
 
     @Override
+    public Optional<CompactionStatus> compaction() {
+        return Optional.ofNullable(keeper).filter(BaseKeeper::isNeeded).map(BaseKeeper::status);
+    }
+
+    @Override
     public void stop(Refusal toReaders, Runnable onClosed) {
-        partition.stop(toReaders, onClosed);
+        if (keeper == null) {
+            partition.stop(toReaders, onClosed);
+            return;
+        }
+        BaseKeeper stopped = keeper;
+        partition.stop(toReaders, () -> stopped.stop(onClosed));
     }
 }

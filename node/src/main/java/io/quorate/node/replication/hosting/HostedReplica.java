@@ -2,15 +2,18 @@
 package io.quorate.node.replication.hosting;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** A replica as {@link LocalReplicas} drives it, whether its log holds records or the commands of a coordinator. */
@@ -29,6 +32,26 @@ public interface HostedReplica {
 
     /** Takes over the settings of the replica's topic. */
     default void configure(TopicSettings settings) {}
+
+    /** See {@link LocalReplicas#setRecycling}. */
+    default void setRecycling(boolean allowed) {
+        replica().store().setRecycling(allowed);
+    }
+
+    /** Whether {@link #step} may get this message from this node. If not, it is dropped as if it were lost. */
+    default boolean admits(NodeId from, PeerMessage.ForGroup message) {
+        return true;
+    }
+
+    /** Handles a message of a node that is not for Raft. */
+    default void stepRepair(NodeId from, PeerMessage.Repair message) {
+        replica().stepRepair(from, message);
+    }
+
+    /** Empty unless the replica is compacted, or has been. */
+    default Optional<CompactionStatus> compaction() {
+        return Optional.empty();
+    }
 
     /** Handles a peer's message. Returns false if it was dropped as damaged. */
     boolean step(NodeId from, Message message);

@@ -9,6 +9,8 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.base.HeldBase;
+import io.quorate.node.replication.compaction.Compactor;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
@@ -80,6 +82,7 @@ public final class LocalReplicas {
     private final Executor filesExecutor;
     private final DirectoryQueues queues;
     private final Prng prng;
+    private final Compactor compactor;
     /** By topic, for those whose logs hold commands. */
     private final Map<String, HostedReplica.Starter> starters = new LinkedHashMap<>();
     /** By group id. */
@@ -106,6 +109,7 @@ public final class LocalReplicas {
         this.filesExecutor = filesExecutor;
         this.queues = new DirectoryQueues(filesExecutor);
         this.prng = prng;
+        this.compactor = new Compactor(directories.bases(), directories.segmentBytes(), prng);
         this.campaigns = new HeldCampaigns(directories, this::replica);
         this.reports = new ReplicaReports(context, slots);
         this.unclaimed = new UnclaimedLogs(
@@ -131,6 +135,11 @@ public final class LocalReplicas {
     /** Says how the replicas of partitions find their records. Call it before the first of their logs is open. */
     public void register(PartitionLog.Maker logs) {
         partitionLogs = logs;
+    }
+
+    /** Says how a leader makes sure of its topic's settings before it compacts. */
+    public void checkSettingsWith(Compactor.Registry registry) {
+        compactor.checkSettingsWith(registry);
     }
 
     /** Opens the replica, or updates its settings if it exists. A different tenure first ends the current one. */
@@ -223,7 +232,9 @@ public final class LocalReplicas {
                             first.run();
                             return directories
                                     .tenures()
-                                    .open(wanted.name(), MemberId.tenure(wanted.member()), wanted.founders());
+                                    .open(wanted.name(), MemberId.tenure(wanted.member()), wanted.founders())
+                                    .map(log ->
+                                            directories.withBase(wanted.name().groupId(), log));
                         },
                         log -> log.ifPresentOrElse(found -> onOpened(slot, found), () -> onOver(slot)),
                         fault -> onUnusable(slot, fault));
@@ -241,8 +252,8 @@ public final class LocalReplicas {
         stoppedIfNothingIsOpen();
     }
 
-    private void onOpened(ReplicaSlot slot, GroupLog log) {
-        LogStore store = log.store();
+    private void onOpened(ReplicaSlot slot, GroupDirectories.Opened opened) {
+        LogStore store = opened.log().store();
         store.setRecycling(recycling);
         openingOrClosing--;
         if (slot.hasEnded()) {
@@ -254,7 +265,7 @@ public final class LocalReplicas {
         }
         HostedReplica partition;
         try {
-            partition = begin(slot, log);
+            partition = begin(slot, opened.log(), opened.base());
         } catch (RuntimeException | InvariantViolation refused) {
             // This release cannot read the log. That affects only this group.
             closeUnused(store, () -> onUnusable(slot, refused));
@@ -268,7 +279,7 @@ public final class LocalReplicas {
     }
 
     /** @throws UnreadableLogException if this release cannot read the log */
-    private HostedReplica begin(ReplicaSlot slot, GroupLog log) {
+    private HostedReplica begin(ReplicaSlot slot, GroupLog log, HeldBase base) {
         GroupName name = slot.wanted.name();
         Function<GroupLog, RaftCore> cores = recovered -> {
             RaftCore core = new RaftCore(
@@ -286,8 +297,13 @@ public final class LocalReplicas {
         if (!InternalTopic.holdsRecords(name.topic())) {
             throw new IllegalStateException("no coordinator is registered for " + name.topic());
         }
+        TopicSettings settings = slot.wanted.settings();
         return new HostedPartition(
-                new PartitionReplica(context, name, log, cores, partitionLogs, slot.wanted.settings()));
+                new PartitionReplica(context, name, log, cores, partitionLogs, settings),
+                compactor,
+                base,
+                settings,
+                recycling);
     }
 
     /** Closes a log for which no replica was started. */
@@ -324,7 +340,7 @@ public final class LocalReplicas {
     public void setRecycling(boolean allowed) {
         recycling = allowed;
         for (ReplicaSlot slot : slots.values()) {
-            slot.replica().ifPresent(partition -> partition.replica().store().setRecycling(allowed));
+            slot.replica().ifPresent(hosted -> hosted.setRecycling(allowed));
         }
     }
 
@@ -419,7 +435,7 @@ public final class LocalReplicas {
         context.loop()
                 .offload(
                         filesExecutor,
-                        directories::groups,
+                        directories::groupsWithFiles,
                         groups -> {
                             if (!stopped) {
                                 groups.stream()
@@ -588,7 +604,7 @@ public final class LocalReplicas {
 
     /** Delivers a repair message. Returns false if the replica is not open. */
     public boolean stepRepair(long groupId, NodeId from, PeerMessage.Repair message) {
-        Optional<Replica> replica = replica(groupId);
+        Optional<HostedReplica> replica = hosted(groupId);
         replica.ifPresent(found -> found.stepRepair(from, message));
         return replica.isPresent();
     }
@@ -598,7 +614,8 @@ public final class LocalReplicas {
         HostedReplica hosted = hosted(message.groupId()).orElse(null);
         boolean isTaken = hosted != null
                 && hosted.replica().isMeant(message)
-                && hosted.step(MemberId.of(from, message.fromStay()), message.message());
+                && (!hosted.admits(from, message)
+                        || hosted.step(MemberId.of(from, message.fromStay()), message.message()));
         context.turns().drainIfMany();
         return isTaken;
     }

@@ -2,6 +2,8 @@
 package io.quorate.node.replication.hosting;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.CompactionStatus;
+import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.group.RaftFacts;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.replica.ReadBarrier;
@@ -70,6 +72,16 @@ public final class ReplicaReports {
     /** Empty unless the replica runs. */
     public Optional<LogFacts> log(long groupId) {
         return running(groupId).map(LogFacts::of);
+    }
+
+    /** Empty unless the replica is open, and is compacted or has been. */
+    public Optional<CompactionStatus> compaction(long groupId) {
+        return open(groupId).flatMap(HostedReplica::compaction);
+    }
+
+    /** Empty unless the replica is open. */
+    public Optional<HeldBase> base(long groupId) {
+        return open(groupId).map(hosted -> hosted.replica().base());
     }
 
     /** See {@link RaftCore#offsetAt}. Empty unless the replica is open. */

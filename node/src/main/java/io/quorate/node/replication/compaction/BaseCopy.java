@@ -1,0 +1,349 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.compaction;
+
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.replication.base.BaseFile;
+import io.quorate.node.replication.base.FileCopy;
+import io.quorate.node.replication.base.HeldBase;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.RaftEvent;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies the base of another member, and makes the replica hold it. It also replaces damaged files.
+ *
+ * <ol>
+ *   <li>It fetches the manifest, and gives up if the replica's log contradicts it.
+ *   <li>It fetches the files that the shelf lacks, one piece at a time. A file has the same bytes everywhere, so any
+ *       member can stand in for the source.
+ *   <li>It waits until the base's last entry is applied, unless the base is taken <em>ahead</em> of the log.
+ * </ol>
+ *
+ * <p>A copy that fails leaves its finished files for the next one. Event loop only.
+ */
+final class BaseCopy {
+    private static final Logger LOG = LoggerFactory.getLogger(BaseCopy.class);
+
+    /** How long a request waits for its answer, in election timeouts. */
+    private static final int ANSWER_PATIENCE = 5;
+
+    private static final int LOOKS_PER_ELECTION_TIMEOUT = 20;
+
+    interface Listener {
+        void onProgress();
+
+        void onEnded(boolean isHeld);
+    }
+
+    private final Replica replica;
+    private final ReplicaContext context;
+    private final Compactor node;
+    private final LocalBase local;
+    private final Members members;
+    private final Listener listener;
+    private final Runnable turn;
+    private final Deque<BaseFile> wanted = new ArrayDeque<>();
+    private final NodeId source;
+
+    /** The nodes that may have the present file; the first is asked. */
+    private final Deque<NodeId> peers = new ArrayDeque<>();
+
+    private Manifest target = Manifest.NONE;
+    private @Nullable FileCopy file;
+    private long lackingBytes;
+
+    /** The term of the snapshot that needs this base; 0 unless the base is taken ahead of the log. */
+    private long aheadTerm;
+
+    private long round;
+
+    /** Takes the answer to the last request, or an empty piece if none comes. Null unless one is awaited. */
+    private @Nullable Consumer<Payload> onAnswer;
+
+    private EventLoop.Timer timer = () -> {};
+
+    /** True while neither a task nor the turn is under way, so that the copy can end at once. */
+    private boolean isWaiting;
+
+    /** Claims the files, which must be free. */
+    BaseCopy(Replica replica, Compactor node, LocalBase local, Members members, NodeId source, Listener listener) {
+        this.replica = replica;
+        this.context = replica.context();
+        this.node = node;
+        this.local = local;
+        this.members = members;
+        this.source = source;
+        this.listener = listener;
+        this.turn = () -> later(0, this::openFile);
+        local.claim();
+    }
+
+    /** Whether a replica with this base may change to that one. */
+    static boolean improves(PeerMessage.BaseId other, HeldBase own) {
+        return other.floor() >= Math.max(1, own.floor())
+                && (!own.isWhole() || other.compareTo(Members.idOf(own.manifest())) > 0);
+    }
+
+    void start() {
+        ask(source, "", 0, piece -> {
+            Manifest offered;
+            try {
+                offered = Manifest.decode(piece);
+            } catch (IllegalArgumentException none) {
+                fail("node " + source.value() + " has sent no manifest");
+                return;
+            }
+            start(offered);
+        });
+    }
+
+    /** Starts with a manifest that is known. */
+    void start(Manifest manifest) {
+        target = manifest;
+        if (isAcceptable()) {
+            HeldBase own = replica.base();
+            local.offload(() -> survey(own), this::onSurveyed, this::fail);
+        } else {
+            fail("it is older than this replica's base, or of another history");
+        }
+    }
+
+    /** The log of this node cannot be fed any more, and its snapshot of this term needs the base. */
+    void takeAhead(NodeId sender, long term) {
+        if (sender.equals(source)) {
+            aheadTerm = term;
+        }
+    }
+
+    long aheadTerm() {
+        return aheadTerm;
+    }
+
+    long lackingBytes() {
+        return lackingBytes;
+    }
+
+    private boolean isAcceptable() {
+        EntryId last = target.lastEntry();
+        if (replica.contradicts(last)) {
+            if (Breaks.lieBetween(replica.core().lastEntry().term(), aheadTerm)) {
+                // No snapshot would ever tell the core.
+                replica.tell(new RaftEvent.HistoryContradicted(
+                        aheadTerm, source, replica.appliedId(), "its base has entry " + last));
+            }
+            return false;
+        }
+        // A log that is trimmed past the entry cannot tell on which side of a break it was.
+        boolean isInDoubt = last.index() < replica.core().terms().before().index()
+                && Breaks.lieBetween(last.term(), replica.appliedId().term());
+        boolean isFromLeader = replica.core().leader().map(MemberId::node).equals(Optional.of(source));
+        return improves(Members.idOf(target), replica.base())
+                && (!isInDoubt || isFromLeader || source.equals(context.self()));
+    }
+
+    /** Deletes the files of copies that were given up, and finds those to fetch. Runs in the background. */
+    private List<BaseFile> survey(HeldBase own) {
+        Set<String> others = new TreeSet<>(local.shelf().list());
+        Set<String> intact = new TreeSet<>(others);
+        own.damagedFiles().forEach(intact::remove);
+        for (Manifest kept : List.of(own.manifest(), target)) {
+            others.remove(kept.file().name());
+            kept.files().forEach(named -> others.remove(named.name()));
+        }
+        // The remains of a lost base may have the only copy of records.
+        if (!own.isLost() && !others.isEmpty()) {
+            local.shelf().delete(List.copyOf(others));
+        }
+        return target.files().stream()
+                .filter(named -> !intact.contains(named.name()))
+                .toList();
+    }
+
+    private void onSurveyed(List<BaseFile> missing) {
+        wanted.addAll(missing);
+        lackingBytes = missing.stream().mapToLong(BaseFile::bytes).sum();
+        nextFile();
+    }
+
+    private void nextFile() {
+        node.copies.leave(turn);
+        if (wanted.isEmpty() || !local.isInUse()) {
+            install(members.nowNanos());
+        } else {
+            isWaiting = true;
+            node.copies.enter(turn);
+        }
+    }
+
+    private void openFile() {
+        BaseFile next = wanted.element();
+        if (!context.disk().space().hasRoomForStep(next.bytes())) {
+            makeRoom();
+            return;
+        }
+        peers.clear();
+        replica.otherNodes().stream().filter(peer -> !peer.equals(source)).forEach(peers::add);
+        if (!source.equals(context.self())) {
+            peers.addFirst(source);
+        }
+        local.offload(
+                () -> new FileCopy(local.shelf(), next),
+                opened -> {
+                    file = opened;
+                    nextPiece(opened);
+                },
+                this::fail);
+    }
+
+    /** A disk that cannot take two bases gives up the old one, once the group cannot lose the new one. */
+    private void makeRoom() {
+        boolean isSafe = members.others().stream()
+                .flatMap(member -> members.statusOf(member).stream())
+                .anyMatch(status -> status.hasMajority() && status.base().equals(Members.idOf(target)));
+        HeldBase own = replica.base();
+        boolean gains =
+                !new LinkedHashSet<>(target.files()).containsAll(own.manifest().files());
+        if (!isSafe || !(gains || own.isLost())) {
+            fail("the disk has no room");
+            return;
+        }
+        if (gains) {
+            LOG.warn(
+                    "{} on {}: the disk has no room for two bases; the old one is deleted first",
+                    replica.name(),
+                    context.self());
+            replica.hold(HeldBase.lost(own.floor()));
+        }
+        // The next attempt sees the room.
+        local.deleteAllBut(target, () -> fail("the disk has no room"));
+    }
+
+    private void nextPiece(FileCopy copy) {
+        String name = wanted.element().name();
+        if (peers.isEmpty() || !local.isInUse()) {
+            fail("no member has sent " + name);
+            return;
+        }
+        ask(
+                peers.element(),
+                name,
+                copy.position(),
+                piece -> local.offload(
+                        () -> copy.add(piece), isAdded -> onPiece(copy, isAdded ? piece.size() : 0), this::fail));
+    }
+
+    private void onPiece(FileCopy copy, int addedBytes) {
+        if (addedBytes == 0) {
+            peers.remove();
+        } else {
+            lackingBytes -= addedBytes;
+            context.disk().space().handedOver(addedBytes);
+            listener.onProgress();
+        }
+        if (copy.isDone()) {
+            file = null;
+            replica.onBaseMended(wanted.remove().name());
+            nextFile();
+        } else {
+            nextPiece(copy);
+        }
+    }
+
+    private void ask(NodeId peer, String name, long position, Consumer<Payload> then) {
+        round = node.prng.nextLong();
+        onAnswer = then;
+        context.transport()
+                .send(peer, new PeerMessage.BaseRequest(replica.name().groupId(), round, name, position));
+        later(ANSWER_PATIENCE * members.electionNanos(), () -> answer(Payload.EMPTY));
+    }
+
+    void onPiece(PeerMessage.BasePiece piece) {
+        if (piece.round() == round) {
+            answer(piece.piece());
+        }
+    }
+
+    private void answer(Payload piece) {
+        Consumer<Payload> then = onAnswer;
+        if (then != null) {
+            onAnswer = null;
+            timer.cancel();
+            isWaiting = false;
+            then.accept(piece);
+        }
+    }
+
+    private void later(long nanos, Runnable then) {
+        isWaiting = true;
+        timer = context.loop().schedule(nanos, () -> {
+            isWaiting = false;
+            then.run();
+        });
+    }
+
+    private void install(long sinceNanos) {
+        boolean isOwn = target.name().equals(replica.base().manifest().name());
+        if (!local.isInUse() || !(isOwn || isAcceptable())) {
+            fail("it is not wanted any more");
+        } else if (isOwn
+                || aheadTerm > 0
+                || replica.appliedIndex() >= target.lastEntry().index()) {
+            local.install(target, () -> end(true), this::fail);
+        } else if (members.nowNanos() - sinceNanos < members.electionNanos()) {
+            later(members.electionNanos() / LOOKS_PER_ELECTION_TIMEOUT, () -> install(sinceNanos));
+        } else {
+            fail("entry " + target.lastEntry() + " is not applied yet");
+        }
+    }
+
+    /** Ends the copy soon. Call it when the files are not {@linkplain LocalBase#isInUse in use} any more. */
+    void stop() {
+        if (isWaiting) {
+            fail("the replica stops");
+        }
+    }
+
+    private void fail(StorageException fault) {
+        LOG.warn("{} on {}: cannot copy the base: {}", replica.name(), context.self(), fault.getMessage());
+        end(false);
+    }
+
+    private void fail(String why) {
+        LOG.debug("{} on {}: gives up the base {}: {}", replica.name(), context.self(), target.name(), why);
+        end(false);
+    }
+
+    private void end(boolean isHeld) {
+        timer.cancel();
+        isWaiting = false;
+        onAnswer = null;
+        node.copies.leave(turn);
+        FileCopy open = file;
+        file = null;
+        if (open == null) {
+            local.release();
+            listener.onEnded(isHeld);
+        } else {
+            local.tidy(context.backgroundExecutor(), open::close, () -> end(isHeld));
+        }
+    }
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.compaction;
+
+import io.quorate.node.replication.sweep.PackLimits;
+import io.quorate.raft.Prng;
+import java.util.function.Consumer;
+
+/** The limits and services that the {@link BaseKeeper}s of one node share. Event loop only. */
+public final class Compactor {
+    /** Each holds one open file and one piece. */
+    private static final int COPIES_AT_ONCE = 4;
+
+    /** A pack of a full segment has its indexes on top. */
+    private static final int INDEX_SHARE = 8;
+
+    /** See {@code MetadataService.whenCurrent}. */
+    public interface Registry {
+        void whenCurrent(Consumer<Boolean> then);
+    }
+
+    final BaseFiles files;
+    final PackLimits limits;
+    final Prng prng;
+
+    /** One at a time, so that the memory of compaction does not grow with the number of partitions. */
+    final Turns steps = new Turns(1);
+
+    final Turns copies = new Turns(COPIES_AT_ONCE);
+    Registry registry = then -> then.accept(false);
+
+    /** @param segmentBytes the size of this node's segments. Smaller ones make all limits of a pack smaller */
+    public Compactor(BaseFiles files, int segmentBytes, Prng prng) {
+        this.files = files;
+        this.prng = prng;
+        PackLimits most = PackLimits.DEFAULT;
+        int packBytes = (int) Math.min(most.packBytes(), segmentBytes);
+        this.limits = new PackLimits(
+                packBytes,
+                Math.min(most.packKeys(), packBytes / 64),
+                Math.max(2, Math.min(most.mergedPacks(), packBytes >> 16)),
+                Math.min(most.pieceBytes(), packBytes / 4));
+    }
+
+    /** No step starts before this call. */
+    public void checkSettingsWith(Registry current) {
+        registry = current;
+    }
+
+    /** The room that a step needs for this much input. */
+    long roomFor(long inputBytes) {
+        long bytes = Math.min(inputBytes, limits.packBytes());
+        return bytes + bytes / INDEX_SHARE;
+    }
+}

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.compaction;
+
+import io.quorate.logstore.LogStore;
+import io.quorate.logstore.SegmentInfo;
+import io.quorate.logstore.Snapshot;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.BaseFile;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Shelf;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.node.replication.sweep.PackLimits;
+import io.quorate.node.replication.sweep.PackStep;
+import io.quorate.node.replication.sweep.Step;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import java.util.List;
+import java.util.Optional;
+
+/** Packs the log up to a snapshot, and puts that snapshot into the base. One thread at a time. */
+final class LogPacking implements Step {
+    private final LogStore store;
+    private final PackStep packs;
+    private final EntryId last;
+    private final BaseFile snapshot;
+
+    private LogPacking(LogStore store, Shelf shelf, StepName name, long fromOffset, Snapshot end, PackLimits limits) {
+        this.store = store;
+        this.last = end.last();
+        this.snapshot = Base.putSnapshot(shelf, name, end);
+        this.packs = new PackStep(shelf, name, this::read, fromOffset, end.nextOffset(), limits);
+    }
+
+    /**
+     * Takes as many segments as fit into one pack, and more if a snapshot was skipped. Blocks.
+     *
+     * @return empty if none of the segments ends with a snapshot
+     */
+    static Optional<Step> begin(
+            LogStore store,
+            Shelf shelf,
+            StepName name,
+            long fromOffset,
+            List<SegmentInfo> segments,
+            PackLimits limits) {
+        long bytes = 0;
+        for (int at = 0; at < segments.size(); at++) {
+            bytes += segments.get(at).bytes();
+            if (at + 1 < segments.size() && bytes + segments.get(at + 1).bytes() <= limits.packBytes()) {
+                continue;
+            }
+            long endOffset = segments.get(at).nextOffset();
+            Optional<Snapshot> end = store.snapshotUpTo(endOffset)
+                    .filter(found -> found.nextOffset() > fromOffset && found.nextOffset() <= endOffset);
+            if (end.isPresent()) {
+                return Optional.of(new LogPacking(store, shelf, name, fromOffset, end.get(), limits));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private List<StoredBatch> read(long offset, int maxBytes) {
+        return store.read(store.indexOfOffset(offset), last.index(), maxBytes).stream()
+                .filter(entry -> entry.type() == EntryType.RECORDS)
+                .map(PartitionLog::batchOf)
+                .toList();
+    }
+
+    @Override
+    public long work() {
+        return packs.work();
+    }
+
+    @Override
+    public boolean isDone() {
+        return packs.isDone();
+    }
+
+    @Override
+    public Manifest applyTo(Manifest manifest) {
+        return packs.applyTo(manifest).withFloorEntry(last).withSnapshot(snapshot);
+    }
+
+    @Override
+    public void close() {
+        packs.close();
+    }
+}

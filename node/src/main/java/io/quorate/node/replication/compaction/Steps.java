@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.compaction;
+
+import io.quorate.logstore.SegmentInfo;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.Compaction;
+import io.quorate.node.api.CompactionStatus.Obstacle;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.compaction.StepRun.Outcome;
+import io.quorate.node.replication.partition.PartitionReplica;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.sweep.Step;
+import io.quorate.node.replication.sweep.Sweep;
+import io.quorate.node.time.ClusterClock;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the steps of one leadership, and takes them one at a time. It works in rounds: it packs all that could be
+ * packed when the round began, and then sweeps if that is due. So neither kind of step keeps the other waiting for ever.
+ *
+ * <p>A third kind writes only a manifest. It notes a confirmation, a trim or a break. Event loop only.
+ */
+final class Steps {
+    /** A sweep that only removes tombstones or trimmed records waits this many times as long as the last sweep took. */
+    private static final int REST_PER_SWEEP = 10;
+
+    private static final int LONGEST_PAUSE_ROUNDS = 64;
+
+    /** A step that writes no pack. */
+    private static final Step ONLY_MANIFEST = new Step() {
+        @Override
+        public long work() {
+            return 0;
+        }
+
+        @Override
+        public boolean isDone() {
+            return true;
+        }
+
+        @Override
+        public Manifest applyTo(Manifest manifest) {
+            return manifest;
+        }
+
+        @Override
+        public void close() {
+            // Nothing is open.
+        }
+    };
+
+    private final PartitionReplica partition;
+    private final Replica replica;
+    private final ClusterClock time;
+    private final Compactor node;
+    private final LocalBase local;
+    private final Members members;
+    private final Supplier<Optional<Compaction>> settings;
+    private final long term;
+    private final Runnable turn;
+
+    /** True from the request for the node's turn to its end. */
+    private boolean hasEntered;
+
+    private @Nullable StepRun run;
+    private long number;
+
+    /** The present round packs up to this offset. */
+    private long packUntil = -1;
+
+    private long restUntilNanos;
+    private long sweptLowWatermark;
+
+    /** The rounds of housekeeping to wait after the next failure. */
+    private int pauseRounds = 1;
+
+    private int roundsLeft;
+    private Obstacle trouble = Obstacle.NONE;
+
+    /** Only on a ready leader. */
+    Steps(
+            PartitionReplica partition,
+            Compactor node,
+            LocalBase local,
+            Members members,
+            Supplier<Optional<Compaction>> settings) {
+        this.partition = partition;
+        this.replica = partition.replica();
+        this.time = replica.context().time();
+        this.node = node;
+        this.local = local;
+        this.members = members;
+        this.settings = settings;
+        this.term = replica.core().term();
+        this.restUntilNanos = members.nowNanos();
+        this.turn = () -> replica.context().loop().execute(this::onTurn);
+    }
+
+    boolean isOver() {
+        return !replica.leads(term) || !local.isInUse();
+    }
+
+    /** Why the work that is due has not been done. */
+    Obstacle trouble() {
+        return trouble;
+    }
+
+    void housekeep() {
+        roundsLeft = Math.max(0, roundsLeft - 1);
+        if (roundsLeft == 0) {
+            enterIfDue();
+        }
+    }
+
+    /** Ends the work soon. Call it when the leadership {@link #isOver}. */
+    void stop() {
+        if (run != null) {
+            run.stop();
+        } else {
+            leave();
+        }
+    }
+
+    private void enterIfDue() {
+        if (!hasEntered && next().isPresent()) {
+            hasEntered = true;
+            node.steps.enter(turn);
+        }
+    }
+
+    private void onTurn() {
+        if (hasEntered) {
+            try {
+                next().ifPresent(Runnable::run);
+            } finally {
+                if (run == null) {
+                    leave();
+                }
+            }
+        }
+    }
+
+    private void leave() {
+        hasEntered = false;
+        node.steps.leave(turn);
+    }
+
+    private boolean mayWork() {
+        return !isOver() && !replica.isBeingReplaced() && replica.base().isWhole() && !replica.isBehindBase();
+    }
+
+    private Optional<Schedule> schedule() {
+        return settings.get().map(found -> new Schedule(found, time.earliestMillis()));
+    }
+
+    /** Finds the next work that is due and possible. */
+    private Optional<Runnable> next() {
+        if (!mayWork() || !local.isFree() || members.awaitsReport()) {
+            return Optional.empty();
+        }
+        Manifest manifest = replica.base().manifest();
+        if (trouble != Obstacle.FAILING) {
+            trouble = Obstacle.NONE;
+        }
+        Optional<Runnable> work = schedule().flatMap(schedule -> nextInRound(schedule, manifest));
+        if (work.isPresent() || !isOutdated(manifest)) {
+            return work;
+        }
+        return Optional.of(() -> start(
+                name -> new StepRun.Plan(name, store -> Optional.of(ONLY_MANIFEST), this::noted, false), this::end));
+    }
+
+    private Optional<Runnable> nextInRound(Schedule schedule, Manifest manifest) {
+        long from = Math.max(manifest.floor(), replica.lowWatermark());
+        List<SegmentInfo> segments = schedule.packable(
+                replica.store().segments(), from, replica.upkeep().snapshotIndex());
+        boolean isPacking = !segments.isEmpty() && (packUntil < 0 || from < packUntil);
+        long segmentBytes = segments.stream().mapToLong(SegmentInfo::bytes).sum();
+        boolean canPack = !segments.isEmpty() && hasRoom(segmentBytes);
+        if (!(isPacking && canPack) && isSweepDue(schedule, manifest) && hasRoom(manifest.bytes())) {
+            if (members.farBehind().isEmpty()) {
+                return Optional.of(() -> sweep(schedule, manifest));
+            }
+            trouble = Obstacle.MEMBER_COPYING;
+        }
+        return canPack ? Optional.of(() -> pack(from, segments)) : Optional.empty();
+    }
+
+    private boolean isSweepDue(Schedule schedule, Manifest manifest) {
+        List<Pack> kept = manifest.packsAfter(replica.lowWatermark());
+        if (kept.isEmpty()) {
+            return false;
+        }
+        boolean hasTrimmed = Math.max(kept.get(0).baseOffset(), sweptLowWatermark) < replica.lowWatermark();
+        return schedule.needsSweep(manifest, node.limits.packBytes())
+                || ((hasTrimmed || schedule.hasOldTombstones(manifest)) && members.nowNanos() - restUntilNanos >= 0);
+    }
+
+    private boolean hasRoom(long inputBytes) {
+        boolean hasRoom = replica.context().disk().space().hasRoomForStep(node.roomFor(inputBytes));
+        trouble = hasRoom ? trouble : Obstacle.NO_ROOM;
+        return hasRoom;
+    }
+
+    /** Whether a manifest lacks a break, a trim or a confirmation. */
+    private boolean isOutdated(Manifest manifest) {
+        Manifest noted = noted(manifest);
+        return manifest.floor() > 0
+                && (Breaks.lieBetween(manifest.lastEntry().term(), term)
+                        || noted.packs().size() < manifest.packs().size()
+                        || !noted.confirmed().equals(manifest.confirmed()));
+    }
+
+    /** Adds the trims, and the confirmations of the last sweep. */
+    private Manifest noted(Manifest manifest) {
+        Manifest trimmed = manifest.trimmedTo(replica.lowWatermark());
+        return schedule()
+                .filter(schedule -> members.notSweptTo(manifest.sweptOffset()).isEmpty())
+                .map(schedule -> trimmed.withConfirmed(schedule.confirm(trimmed, time.millis())))
+                .orElse(trimmed);
+    }
+
+    private void pack(long from, List<SegmentInfo> segments) {
+        if (from >= packUntil) {
+            packUntil = segments.get(segments.size() - 1).nextOffset();
+        }
+        replica.upkeep().pin(from);
+        start(
+                name -> new StepRun.Plan(
+                        name,
+                        store -> LogPacking.begin(store, local.shelf(), name, from, segments, node.limits),
+                        this::noted,
+                        false),
+                outcome -> {
+                    replica.upkeep().unpin();
+                    packUntil = outcome == Outcome.HELD ? packUntil : 0;
+                    end(outcome);
+                });
+    }
+
+    private void sweep(Schedule schedule, Manifest manifest) {
+        long lowWatermark = replica.lowWatermark();
+        long startNanos = members.nowNanos();
+        Sweep sweep =
+                new Sweep(local.shelf(), manifest, lowWatermark, schedule.tombstonesBefore(manifest), node.limits);
+        packUntil = -1;
+        sweepOn(sweep, manifest.bytes(), schedule.settings(), () -> {
+            sweptLowWatermark = lowWatermark;
+            restUntilNanos = members.nowNanos() + REST_PER_SWEEP * (members.nowNanos() - startNanos);
+        });
+    }
+
+    /** The sweep keeps the node's turn between its steps, because it holds memory. */
+    private void sweepOn(Sweep sweep, long bytesBefore, Compaction begunWith, Runnable onFinished) {
+        start(
+                name -> new StepRun.Plan(
+                        name,
+                        store -> Optional.of(sweep.nextStep(name)),
+                        next -> sweep.isFinished()
+                                ? next.withLastSweep(time.millis(), Math.max(0, bytesBefore - next.bytes()))
+                                : next,
+                        true),
+                outcome -> {
+                    if (outcome == Outcome.HELD && sweep.isFinished()) {
+                        onFinished.run();
+                    } else if (outcome == Outcome.HELD
+                            && mayWork()
+                            && settings.get().equals(Optional.of(begunWith))
+                            && hasRoom(replica.base().manifest().bytes())) {
+                        sweepOn(sweep, bytesBefore, begunWith, onFinished);
+                        return;
+                    }
+                    end(outcome);
+                });
+    }
+
+    private void start(Function<StepName, StepRun.Plan> plan, Consumer<Outcome> onEnded) {
+        local.claim();
+        Optional<Compaction> begunWith = settings.get();
+        StepName name = new StepName(term, ++number, node.prng.nextLong());
+        StepRun started = new StepRun(
+                partition,
+                local,
+                members,
+                plan.apply(name),
+                () -> mayWork() && settings.get().equals(begunWith),
+                onEnded);
+        run = started;
+        started.start(node.registry);
+    }
+
+    private void end(Outcome outcome) {
+        run = null;
+        leave();
+        local.release();
+        if (outcome == Outcome.HELD) {
+            trouble = Obstacle.NONE;
+            pauseRounds = 1;
+            enterIfDue();
+        } else if (outcome != Outcome.GIVEN_UP) {
+            trouble = outcome == Outcome.NO_ROOM ? Obstacle.NO_ROOM : Obstacle.FAILING;
+            roundsLeft = pauseRounds;
+            pauseRounds = Math.min(2 * pauseRounds, LONGEST_PAUSE_ROUNDS);
+        }
+    }
+}
