@@ -79,6 +79,11 @@ public final class QuorateException extends RuntimeException {
         UNAVAILABLE,
         /** The calling thread was interrupted while it waited. */
         INTERRUPTED,
+        /**
+         * Compaction has removed tombstones that the reader has not got, so the application may hold deleted keys. It
+         * reads the partition again from its start, or goes on from {@link QuorateException#nextOffset}.
+         */
+        DELETES_MISSED,
         /** A reason that this client does not know, from a newer cluster. {@link #reason()} names it. */
         OTHER;
 
@@ -167,7 +172,7 @@ public final class QuorateException extends RuntimeException {
 
     /**
      * Of OFFSET_CONFLICT: the offset at which the partition ends. Of RECORDS_LOST: the offset behind the loss. Of
-     * HISTORY_CHANGED: the offset to read on from.
+     * HISTORY_CHANGED and DELETES_MISSED: the offset to read on from.
      */
     public OptionalLong nextOffset() {
         return number("next_offset");

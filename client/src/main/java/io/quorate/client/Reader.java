@@ -12,6 +12,9 @@ import java.util.Optional;
  * <p>A topic that is deleted and created again is another topic with other offsets. A read that began in the old topic
  * does not continue in the new one: it fails with TOPIC_RECREATED. A reader that has seen records which a recovery or
  * a restore has lost fails with HISTORY_CHANGED.
+ *
+ * <p>In a compacted topic, some offsets have no record. A read that takes longer than {@code delete.retention.ms} may fail
+ * with DELETES_MISSED. So may a reader that goes on after a known record, if tombstones behind that record are gone.
  */
 public interface Reader extends AutoCloseable {
     /**

@@ -6,17 +6,25 @@ import static io.quorate.kafka.RawFetch.call;
 import static io.quorate.kafka.RawFetch.fetch;
 import static io.quorate.kafka.RawFetch.only;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
+import io.quorate.ReleasedBuild;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.Consumer;
+import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.grpc.DirectChannels;
 import io.quorate.live.Await;
 import io.quorate.live.LiveCluster;
@@ -43,12 +51,14 @@ import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordCursor;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,6 +68,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -72,10 +83,14 @@ import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Each record has its offset as its timestamp, so a record at a wrong offset shows. */
 @DisplayName("If a partition's log hides batches and single records,")
@@ -98,6 +113,11 @@ class HolesTest {
     private static final AtomicReference<Throwable> FATAL = new AtomicReference<>();
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
+    // What the logs say about their bases.
+    private static volatile long floor;
+    private static volatile long sweptOffset;
+    private static volatile long horizon;
+
     private static QuorateServer server;
     private static QuorateClient client;
     private static DirectChannels channels;
@@ -118,6 +138,21 @@ class HolesTest {
         @Override
         protected boolean mayHaveHoles() {
             return true;
+        }
+
+        @Override
+        protected long floor() {
+            return floor;
+        }
+
+        @Override
+        protected long sweptOffset() {
+            return sweptOffset;
+        }
+
+        @Override
+        protected long horizon() {
+            return horizon;
         }
 
         @Override
@@ -173,10 +208,21 @@ class HolesTest {
                 ServerOptions.of(NodeConfigLoader.load(Optional.empty(), Map.of(), settings), FATAL::set),
                 seams -> seams.withPartitionLogs(HidingLog::new));
         assertTrue(server.awaitReady(Duration.ofMinutes(2)));
-        ClientConfig config = ClientConfig.of(server.clientAddress());
+        ClientConfig config = ClientConfig.of(server.clientAddress()).withRequestTimeout(Duration.ofMinutes(2));
         client = QuorateClient.connect(config);
         channels = new DirectChannels(config);
         fill(TOPIC);
+    }
+
+    @BeforeEach
+    void forgetSweeps() {
+        floor = 0;
+        sweep(0, 0);
+    }
+
+    private static void sweep(long upTo, long tombstonesBelow) {
+        sweptOffset = upTo;
+        horizon = tombstonesBelow;
     }
 
     @AfterAll
@@ -293,7 +339,7 @@ class HolesTest {
     @DisplayName("a reader that knows only version 1 gets batches that end at each hole")
     void version1() throws InvalidBatchException {
         List<Long> offsets = new ArrayList<>();
-        for (ReadResponse response : read(plainFrom(0).setPlain(false))) {
+        for (ReadResponse response : read(plainFrom(0).setPlain(false).setAcceptsHoles(true))) {
             for (ReadBatch batch : response.getBatchesList()) {
                 byte[] bytes = batch.getBatch().toByteArray();
                 RecordBatch records = RecordBatch.of(bytes, 0, bytes.length);
@@ -305,6 +351,138 @@ class HolesTest {
             }
         }
         assertEquals(VISIBLE, offsets);
+    }
+
+    private static Metadata refusalOf(ReadRequest.Builder request) {
+        return assertThrows(StatusRuntimeException.class, () -> read(request)).getTrailers();
+    }
+
+    private static String trailer(String name, Metadata trailers) {
+        return trailers.get(Metadata.Key.of("quorate-" + name, Metadata.ASCII_STRING_MARSHALLER));
+    }
+
+    @Test
+    @DisplayName(
+            "a reader of batches that does not accept holes gets the ranges without one, and is refused all others")
+    void refusesHoles() {
+        floor = END;
+        for (int version : List.of(1, 2)) {
+            ReadRequest.Builder batches = plainFrom(75).setPlain(false).setMaxBatchVersion(version);
+            assertEquals(85, read(batches.setUntilOffset(85)).get(0).getNextOffset());
+
+            for (long from : List.of(0L, 10L, 25L, 85L, 90L)) {
+                Metadata refusal = refusalOf(batches.setOffset(from).setUntilOffset(from + 7));
+                assertEquals("INVALID_ARGUMENT", trailer("reason", refusal), "from " + from);
+                assertEquals("100", trailer("floor", refusal));
+            }
+        }
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource(ReleasedBuild.class)
+    @Tag("releases")
+    @DisplayName("the command of a release fails at the hole after its records, and names the cure")
+    void releasedCommand(ReleasedBuild release) throws Exception {
+        ProcessBuilder command = new ProcessBuilder(
+                release.directory().resolve("bin/quorate").toString(),
+                "read",
+                TOPIC + "/0@75",
+                "-b",
+                server.clientAddress());
+        Process read = command.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+
+        String errors = new String(read.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+
+        assertNotEquals(0, read.waitFor());
+        assertTrue(errors.contains("upgrade the client"), errors);
+    }
+
+    @Test
+    @DisplayName(
+            "a reader is told of missed deletions only if it has read before their sweep, and is below the horizon")
+    void missedDeletes() {
+        sweep(80, 70);
+
+        assertEquals(80, read(plainFrom(20)).get(0).getSweptOffset());
+        assertEquals(visible(20, END, END), offsetsOf(read(plainFrom(20).setSweptOffset(70))));
+        assertEquals(visible(70, END, END), offsetsOf(read(plainFrom(70).setSweptOffset(0))));
+        assertEquals(VISIBLE, offsetsOf(read(plainFrom(0).setSweptOffset(0))));
+        Metadata refusal = refusalOf(plainFrom(69).setSweptOffset(69));
+        assertEquals("DELETES_MISSED", trailer("reason", refusal));
+        assertEquals("69", trailer("next-offset", refusal));
+    }
+
+    private static List<Long> consume(Consumer consumer, int records) {
+        List<Long> offsets = new ArrayList<>();
+        while (offsets.size() < records && !consumer.isCaughtUp()) {
+            consumer.poll(Duration.ofMillis(10)).forEach(record -> offsets.add(record.offset()));
+        }
+        return offsets;
+    }
+
+    @Test
+    @DisplayName("a Java group gets the other records, and commits the end of the log, so that it has no lag")
+    void javaGroup() {
+        try (GroupConsumer member = client.consumer("polling", TOPIC, ConsumerConfig.DEFAULT)) {
+            assertEquals(VISIBLE, consume(member, END));
+        }
+        assertEquals(
+                OptionalLong.of(0),
+                client.groups().offsets("polling", TOPIC).get(0).lag());
+    }
+
+    @Test
+    @DisplayName("parallel handlers get the other records, and their consumer catches up")
+    void parallelHandlers() {
+        Set<Long> handled = new ConcurrentSkipListSet<>();
+        try (Consumer consumer = client.consumer(TOPIC, ConsumerConfig.DEFAULT.withParallelism(4))) {
+            new Thread(() -> consumer.run(record -> handled.add(record.offset()))).start();
+
+            Await.until("a consumer at the end", Duration.ofMinutes(1), consumer::isCaughtUp);
+        }
+        assertEquals(VISIBLE, List.copyOf(handled));
+    }
+
+    /** Lets a member take one record, and hand the partition over. */
+    private static List<Long> takeOne(String group) {
+        try (GroupConsumer member = client.consumer(group, TOPIC, ConsumerConfig.DEFAULT.withMaxPollRecords(1))) {
+            List<Long> offsets = consume(member, 1);
+            member.commit();
+            return offsets;
+        }
+    }
+
+    @Test
+    @DisplayName(
+            "a Java group goes on below the horizon until that passes the sweep of its first read, and then needs a seek")
+    void groupBelowTheHorizon() {
+        sweep(60, 30);
+        assertEquals(List.of(10L), takeOne("slow"));
+        sweep(80, 60);
+        assertEquals(List.of(11L), takeOne("slow"));
+        sweep(80, 61);
+
+        try (GroupConsumer member = client.consumer("slow", TOPIC, ConsumerConfig.DEFAULT)) {
+            QuorateException missed = assertThrows(QuorateException.class, () -> consume(member, 1));
+            assertEquals(QuorateException.Kind.DELETES_MISSED, missed.kind());
+            assertEquals(OptionalLong.of(12), missed.nextOffset());
+
+            member.seek(member.assignment().iterator().next(), Position.offset(12));
+            assertEquals(visible(12, END, END), consume(member, END));
+        }
+    }
+
+    @Test
+    @DisplayName(
+            "a Java reader that goes on after a known record is told of missed deletions, and one that begins there is not")
+    void readerBelowTheHorizon() {
+        sweep(80, 70);
+
+        assertEquals(visible(20, END, END), readWithClient(20, OptionalLong.empty(), 0));
+        try (Reader reader = client.reader(TOPIC, 0, ReaderConfig.fromStart().withPosition(Position.offset(20)), 1)) {
+            QuorateException missed = assertThrows(QuorateException.class, () -> reader.poll(Duration.ofMinutes(1)));
+            assertEquals(QuorateException.Kind.DELETES_MISSED, missed.kind());
+        }
     }
 
     @Test
@@ -434,6 +612,37 @@ class HolesTest {
         assertEquals("0", member("remainingRecords", page));
     }
 
+    private static HttpRequest.Builder pageAfter(String cursor) {
+        return to("holes/records?maxRecords=7&cursor=" + cursor).header("Accept", "application/json");
+    }
+
+    @Test
+    @DisplayName(
+            "a cursor goes on below the horizon until that passes the sweep of its first page, and then names a new one")
+    void cursorBelowTheHorizon() throws Exception {
+        sweep(60, 30);
+        String cursor = member("cursor", send(pageAfter("")).body());
+        sweep(80, 60);
+        cursor = member("cursor", send(pageAfter(cursor)).body());
+        sweep(80, 61);
+
+        HttpResponse<String> refusal = HTTP.send(pageAfter(cursor).build(), BodyHandlers.ofString());
+
+        assertEquals("DELETES_MISSED", member("reason", refusal.body()));
+        assertEquals(
+                VISIBLE.subList(14, 21),
+                offsetsIn(send(pageAfter(member("cursor_after_gap", refusal.body())))
+                        .body()));
+    }
+
+    @Test
+    @DisplayName("an HTTP read of a topic breaks off if compaction has passed its end, since keys may be missing")
+    void overtakenRead() {
+        floor = END + 1;
+
+        assertThrows(IOException.class, () -> send(to("holes/records")));
+    }
+
     @Test
     @DisplayName("the events of a partition begin with a position before their first record, and end after the hole")
     void partitionEvents() throws Exception {
@@ -484,7 +693,7 @@ class HolesTest {
     }
 
     @Test
-    @DisplayName("Kafka's consumer gets the other records once, also with one batch in each fetch")
+    @DisplayName("Kafka's consumer gets the other records once and reaches the end, also with one batch in each fetch")
     void kafkaConsumer() {
         for (int fetchBytes : List.of(1, 1 << 20)) {
             Map<String, Object> config = Map.of(
@@ -503,7 +712,7 @@ class HolesTest {
                 for (long from : List.of(0L, 13L, 45L)) {
                     consumer.seek(partition, from);
                     List<Long> offsets = new ArrayList<>();
-                    while (!offsets.contains(VISIBLE.get(VISIBLE.size() - 1))) {
+                    while (consumer.position(partition) < END) {
                         consumer.poll(Duration.ofSeconds(1)).forEach(record -> {
                             assertEquals(record.timestamp(), record.offset());
                             offsets.add(record.offset());

@@ -76,8 +76,12 @@ public record BatchHeader(
         return verify(array, offset, size, 0);
     }
 
-    /** @param holes how many offsets within the batch have no record; only version 2 can have any */
-    static BatchHeader verify(byte[] array, int offset, int size, int holes) throws InvalidBatchException {
+    /**
+     * Like {@link #verify(byte[], int, int)}, for a batch that compaction may have rewritten.
+     *
+     * @param holes how many offsets within the batch have no record; only version 2 can have any
+     */
+    public static BatchHeader verify(byte[] array, int offset, int size, int holes) throws InvalidBatchException {
         if (offset < 0 || size < 0 || size > array.length - offset) {
             throw new IndexOutOfBoundsException(
                     "range " + offset + "+" + size + " in an array of " + array.length + " bytes");

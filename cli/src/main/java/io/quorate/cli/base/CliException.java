@@ -108,6 +108,12 @@ public final class CliException extends RuntimeException {
                     + " reads on from there, and quorate group reset moves a group there, which then"
                     + " reads the records from there on again";
         }
+        if (reason.equals("DELETES_MISSED") && e.metadata().containsKey("topic")) {
+            String partition = e.metadata().get("topic") + "/" + e.metadata().get("partition");
+            return "quorate read "
+                    + ShellWords.name(partition, "--from " + e.nextOffset().orElse(0))
+                    + " reads on without them; a read that ends within the topic's delete.retention.ms misses none";
+        }
         if (!OUTAGES.contains(reason)) {
             return hintFor(reason);
         }

@@ -41,6 +41,7 @@ public final class ExitCode {
                     "TRIMMED",
                     "BEYOND_TAIL",
                     "HISTORY_CHANGED",
+                    "DELETES_MISSED",
                     "NOT_ENOUGH_NODES",
                     "CHANGE_REFUSED",
                     "OFFSET_CONFLICT",

@@ -6,6 +6,7 @@ import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
@@ -79,7 +80,7 @@ final class GroupReader {
     private void printAll(QuorateClient client, GroupConsumer member, String group) {
         long lastRecordNanos = System.nanoTime();
         while (recordsLeft > 0 && !signalled && (follow || !isAtEnd(member))) {
-            List<ConsumedRecord> records = member.poll(POLL);
+            List<ConsumedRecord> records = poll(member);
             if (records.isEmpty()) {
                 onIdle(client, member, group, Duration.ofNanos(System.nanoTime() - lastRecordNanos));
             } else {
@@ -90,6 +91,22 @@ final class GroupReader {
         }
         if (!signalled && member.assignment().isEmpty()) {
             tellOfWaiting(group);
+        }
+    }
+
+    /** Reports missed deletions like a gap, and goes on. */
+    private List<ConsumedRecord> poll(GroupConsumer member) {
+        try {
+            return member.poll(POLL);
+        } catch (QuorateException e) {
+            if (e.kind() != QuorateException.Kind.DELETES_MISSED) {
+                throw e;
+            }
+            terminal.error(String.valueOf(e.getMessage()));
+            TopicPartition partition = new TopicPartition(e.metadata().getOrDefault("topic", ""), (int)
+                    e.number("partition").orElseThrow());
+            member.seek(partition, Position.offset(e.nextOffset().orElseThrow()));
+            return List.of();
         }
     }
 

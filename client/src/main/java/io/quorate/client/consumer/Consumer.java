@@ -40,7 +40,8 @@ public interface Consumer extends AutoCloseable {
      *
      * @throws GapException at a gap, unless a {@link Gap.Handler} is set
      * @throws QuorateException if a partition or the membership cannot go on without help. After HISTORY_CHANGED the
-     *         partition, which the metadata names, waits for a {@link #seek} to {@link QuorateException#nextOffset}
+     *         partition, which the metadata names, waits for a {@link #seek} to {@link QuorateException#nextOffset}.
+     *         After DELETES_MISSED it waits for a seek to its start, or to that offset if deleted keys do no harm
      */
     List<ConsumedRecord> poll(Duration timeout);
 

@@ -11,7 +11,8 @@ import java.util.OptionalLong;
  *
  * @param groupId   see {@link Checkpoint#groupId}
  * @param commit    empty if the group has committed nothing here
- * @param lag       the number of kept records from the committed offset on; without a commit, all kept records
+ * @param lag       the number of kept records from the committed offset on; without a commit, all kept records. In
+ *                  a compacted topic, offsets without a record count too
  * @param nextOwner the id of the member that waits for the partition
  */
 public record GroupPosition(

@@ -20,7 +20,7 @@ public record Progress(
         OptionalLong highWatermark,
         Optional<Duration> staleness,
         Optional<QuorateException> trouble) {
-    /** The number of records that are not processed yet; empty while that is unknown. */
+    /** The number of records that are not processed yet, or of their offsets in a compacted topic; empty if unknown. */
     public OptionalLong lag() {
         return position.isPresent() && highWatermark.isPresent()
                 ? OptionalLong.of(Math.max(0, highWatermark.getAsLong() - position.getAsLong()))

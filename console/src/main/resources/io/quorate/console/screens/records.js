@@ -171,9 +171,10 @@ function page(search, from) {
     const ahead = !answer.complete && linkWith({cursor: answer.cursor, back, record: ''});
     const partial = reached.length < answer.partitions.length;
     const least = partial ? 'at least ' : '';
+    const unit = reached.some(each => each.mayHaveHoles) ? 'offset' : 'record';
     const summary = isFiltered(search)
-      ? `${count(rows.length)} found in ${count(answer.coveredRecords)} of ${least}${plural(total, 'record')}${ahead ? `; ${least}${count(answer.remainingRecords)} more to search` : ''}`
-      : `${count(rows.length)} of ${least}${plural(total, 'record')}, the ${newestFirst ? 'newest' : 'oldest'} first`;
+      ? `${count(rows.length)} found in ${count(answer.coveredRecords)} of ${least}${plural(total, unit)}${ahead ? `; ${least}${count(answer.remainingRecords)} more to search` : ''}`
+      : `${unit === 'record' ? `${count(rows.length)} of` : `${plural(rows.length, 'record')} of a compacted topic with`} ${least}${plural(total, unit)}, the ${newestFirst ? 'newest' : 'oldest'} first`;
     const [previous, next] = back ? [ahead, behind] : [behind, ahead];
     const searchOn = isFiltered(search) && !back && rows.length < PAGE_ROWS && ahead;
     return html`

@@ -263,7 +263,7 @@ final class FetchedPartition {
      */
     List<StoredBatch> take(long roomBytes, boolean atLeastOne) {
         if (buffer.isEmpty()) {
-            return List.of();
+            return passFinalHole();
         }
         List<StoredBatch> taken = new ArrayList<>(buffer.size());
         long limitBytes = Math.min(roomBytes, maxBytes);
@@ -277,6 +277,19 @@ final class FetchedPartition {
         }
         count(-bytes);
         return taken;
+    }
+
+    /** A consumer moves only with batches, so it would wait before a hole at the end of the log, and never reach the end. */
+    private List<StoredBatch> passFinalHole() {
+        if (!wanted || read == null || !read.begun || marks == null || !marks.mayHaveHoles()) {
+            return List.of();
+        }
+        if (position >= read.nextOffset || read.nextOffset < marks.highWatermark()) {
+            return List.of();
+        }
+        StoredBatch empty = OutgoingBatches.emptyBefore(read.nextOffset, marks.lastGeneration());
+        position = empty.nextOffset();
+        return List.of(empty);
     }
 
     private void count(long moreBytes) {

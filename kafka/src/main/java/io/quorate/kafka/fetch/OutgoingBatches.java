@@ -15,6 +15,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 
 /**
  * Turns stored batches into Kafka's. From byte 16 on, a batch of version 2 is one already.
@@ -41,6 +43,10 @@ final class OutgoingBatches {
     private static final int MAX_TIMESTAMP_AT = 35;
     private static final int STAMPED_BYTES = MAX_TIMESTAMP_AT + Long.BYTES;
     private static final short LOG_APPEND_TIME = 1 << 3;
+    private static final byte MAGIC = 2;
+
+    /** Kafka's value for a missing producer, epoch, sequence or timestamp. */
+    private static final int NONE = -1;
 
     /**
      * Batches of version 2.
@@ -79,6 +85,14 @@ final class OutgoingBatches {
         crc.update(head.duplicate().position(ATTRIBUTES_AT));
         crc.update(rest.duplicate());
         head.putInt(CRC_AT, (int) crc.getValue());
+    }
+
+    /** A batch without records that ends at this offset, as Kafka's cleaner leaves one at the end of a log. */
+    static StoredBatch emptyBefore(long nextOffset, long generation) {
+        ByteBuffer header = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+        DefaultRecordBatch.writeEmptyHeader(
+                header, MAGIC, NONE, (short) NONE, NONE, 0, 0, 0, TimestampType.CREATE_TIME, NONE, false, false);
+        return new StoredBatch(nextOffset - 1, nextOffset, 0, generation, 0, Payload.wrap(header.array()));
     }
 
     static boolean isVersion1(StoredBatch batch) {

@@ -23,7 +23,7 @@ public final class ErrorCodes {
             case RECORD_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
             case CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
             case OVERLOADED, QUOTA_EXCEEDED -> Errors.REQUEST_TIMED_OUT;
-            case TRIMMED, BEYOND_TAIL -> Errors.OFFSET_OUT_OF_RANGE;
+            case TRIMMED, BEYOND_TAIL, DELETES_MISSED -> Errors.OFFSET_OUT_OF_RANGE;
             case NOT_ENOUGH_NODES -> Errors.INVALID_REPLICATION_FACTOR;
             case DISK_FULL -> Errors.NOT_ENOUGH_REPLICAS;
             case UNKNOWN_NODE -> Errors.INVALID_REPLICA_ASSIGNMENT;

@@ -16,6 +16,7 @@ import java.util.OptionalLong;
  * @param mayHaveHoles whether a read may find offsets without a record, so that offsets do not count records
  * @param floor the records below it come from the base, where one may be gone because a later one below the floor has its
  *     key. So a read of a whole table must not end below it. 0 without a base
+ * @param sweptOffset no record is left that one below this offset replaces or deletes
  * @param horizon the offset after the last tombstone that is removed; 0 if none is
  * @param stalenessMillis the marks cover every record that was acknowledged more than this long before the request, or
  *     before they were taken if the read follows; empty if the replica can prove no bound
@@ -30,21 +31,24 @@ public record Marks(
         long breakGeneration,
         boolean mayHaveHoles,
         long floor,
+        long sweptOffset,
         long horizon,
         OptionalLong stalenessMillis) {
     public Marks(long lowWatermark, long highWatermark, long generation, int leaderId) {
-        this(lowWatermark, highWatermark, generation, leaderId, 0, 0, 0, false, 0, 0, OptionalLong.empty());
+        this(lowWatermark, highWatermark, generation, leaderId, 0, 0, 0, false, 0, 0, 0, OptionalLong.empty());
     }
 
     public Marks withStaleness(OptionalLong millis) {
-        return with(horizon, millis);
+        return with(sweptOffset, horizon, millis);
     }
 
-    public Marks withHorizon(long offset) {
-        return offset == horizon ? this : with(offset, stalenessMillis);
+    public Marks withSweep(long newSweptOffset, long newHorizon) {
+        return newSweptOffset == sweptOffset && newHorizon == horizon
+                ? this
+                : with(newSweptOffset, newHorizon, stalenessMillis);
     }
 
-    private Marks with(long newHorizon, OptionalLong millis) {
+    private Marks with(long newSweptOffset, long newHorizon, OptionalLong millis) {
         return new Marks(
                 lowWatermark,
                 highWatermark,
@@ -55,6 +59,7 @@ public record Marks(
                 breakGeneration,
                 mayHaveHoles,
                 floor,
+                newSweptOffset,
                 newHorizon,
                 millis);
     }

@@ -58,7 +58,8 @@ public record Refusal(Reason reason, String message, Map<String, String> metadat
         PERMISSION_DENIED,
         QUOTA_EXCEEDED,
         INVALID_SESSION,
-        HISTORY_CHANGED
+        HISTORY_CHANGED,
+        DELETES_MISSED
     }
 
     public Refusal {

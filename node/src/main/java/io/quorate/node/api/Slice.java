@@ -12,7 +12,7 @@ import java.util.List;
  * @param nextOffset with these batches, the read has got every record below it; never beyond the read's end
  * @param lastGeneration if the slice ends in a hole, the {@link ReadSpec.From.Offset#lastGeneration} for {@code
  *     nextOffset}, since a break may lie in that hole. 0 means the generation of the last record, as usual
- * @param marks their horizon is the one at which the batches were read
+ * @param marks their swept offset and horizon are those at which the batches were read
  */
 public record Slice(List<StoredBatch> batches, long nextOffset, long lastGeneration, Marks marks) {
     public Slice(List<StoredBatch> batches, long nextOffset, Marks marks) {

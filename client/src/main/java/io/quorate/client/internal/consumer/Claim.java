@@ -9,6 +9,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** One period in which a consumer has one partition, and how far it has got. Thread-safe. */
 public final class Claim {
@@ -17,6 +19,9 @@ public final class Claim {
 
     /** The refusals of a request about a topic that was deleted. */
     public static final Set<Kind> GONE = Set.of(Kind.UNKNOWN_TOPIC, Kind.UNKNOWN_PARTITION, Kind.TOPIC_RECREATED);
+
+    /** The text of a commit within the swept part of a compacted partition. */
+    private static final Pattern SWEPT = Pattern.compile("swept_offset=(\\d{1,18})");
 
     /** The states follow each other in this order. */
     public enum State {
@@ -42,6 +47,14 @@ public final class Claim {
     private long committed;
     /** The generation that the last commit has named; 0 if none. */
     private long committedGeneration;
+    /** See {@link io.quorate.client.internal.reader.ReadStart#sweptOffset}. */
+    private OptionalLong sweptOffset = OptionalLong.empty();
+
+    /** The swept offset that the group's commit had when this claim began, and that commit. */
+    private long inheritedSweptOffset;
+
+    private final long inheritedOffset;
+
     /** Whether a commit was sent after the last one that was answered. */
     private boolean inDoubt;
 
@@ -58,6 +71,7 @@ public final class Claim {
         this.token = token;
         this.inherited = token != 0 && committed != NONE;
         this.committed = committed;
+        this.inheritedOffset = committed;
         this.floor = committed;
         this.leased = leased;
     }
@@ -146,6 +160,34 @@ public final class Claim {
         return committed == offset ? committedGeneration : 0;
     }
 
+    synchronized OptionalLong sweptOffset() {
+        return sweptOffset;
+    }
+
+    synchronized void onSwept(long offset) {
+        sweptOffset = OptionalLong.of(offset);
+    }
+
+    /** @param resumes whether the application holds the records before the position, from an earlier owner or run */
+    synchronized void startReading(boolean resumes) {
+        long known = processed == inheritedOffset ? inheritedSweptOffset : 0;
+        sweptOffset = resumes ? OptionalLong.of(known) : OptionalLong.empty();
+    }
+
+    /**
+     * The text for a commit of this offset. Without it, the next owner of a partition that is read for the first time
+     * would be told that it has missed deletions.
+     */
+    public synchronized String commitText(long offset) {
+        return sweptOffset.orElse(0) > offset ? "swept_offset=" + sweptOffset.getAsLong() : "";
+    }
+
+    /** Takes the {@link #commitText} of the commit at which this claim begins. */
+    public synchronized void inherit(String commitText) {
+        Matcher swept = SWEPT.matcher(commitText);
+        inheritedSweptOffset = swept.matches() ? Long.parseLong(swept.group(1)) : 0;
+    }
+
     /** The offset to send for a commit of this one: an old commit that is repeated must not undo a newer one. */
     public synchronized long raiseFloor(long offset) {
         floor = Math.max(floor, offset);
@@ -163,6 +205,19 @@ public final class Claim {
     synchronized void moveTo(long offset) {
         delivered = offset;
         processed = offset;
+    }
+
+    /**
+     * Moves over offsets without a record if they reach the end of the log, so that the lag becomes 0. Other holes are
+     * passed with the next record: a commit that is ahead of the application's checkpoint looks like a restored store.
+     */
+    synchronized boolean passFinalHole(long nextOffset) {
+        boolean passes = nextOffset > delivered
+                && nextOffset >= freshness.highWatermark().orElse(Long.MAX_VALUE);
+        if (passes) {
+            moveTo(nextOffset);
+        }
+        return passes;
     }
 
     synchronized void onDelivered(long nextOffset) {

@@ -52,6 +52,9 @@ final class Cursor {
     /** Whether the application was told that the partition's history has changed. */
     private boolean historyChanged;
 
+    /** Whether the feed has passed offsets after the last decoded record. Another turn may then move the claim there. */
+    private boolean holeFollows;
+
     private boolean paused;
     private boolean closed;
     /** Whether the last {@link #take} has kept the turn, which began at {@code turnSinceNanos}. */
@@ -79,13 +82,13 @@ final class Cursor {
     }
 
     void beginAtCommit(long offset, long lastGeneration) {
-        moveTo(Position.offset(offset), lastGeneration);
+        moveTo(Position.offset(offset), lastGeneration, true);
         origin = new Origin(offset, false);
         commitGeneration = OptionalLong.of(lastGeneration);
     }
 
     void beginAtCheckpoint(long offset, long lastGeneration) {
-        moveTo(Position.offset(offset), lastGeneration);
+        moveTo(Position.offset(offset), lastGeneration, true);
         parts.onLoop(claim::dropFloor);
         origin = new Origin(offset, true);
     }
@@ -115,10 +118,11 @@ final class Cursor {
     }
 
     void moveTo(Position position) {
-        moveTo(position, 0);
+        moveTo(position, 0, false);
     }
 
-    private void moveTo(Position position, long lastGeneration) {
+    /** @param resumes whether the application holds the records before the position */
+    private void moveTo(Position position, long lastGeneration, boolean resumes) {
         stopFetching();
         gap = Optional.empty();
         start = position;
@@ -128,6 +132,7 @@ final class Cursor {
         long offset = position instanceof Position.Offset named ? named.offset() : Claim.NONE;
         claim.generations().restart(offset, lastGeneration);
         claim.moveTo(offset);
+        claim.startReading(resumes);
         refetch(0);
     }
 
@@ -235,6 +240,8 @@ final class Cursor {
             return;
         }
         noteGenerations(records);
+        holeFollows = !records.isEmpty()
+                && feed.position() > records.get(records.size() - 1).offset() + 1;
         decoded.addAll(records);
         Obstacle obstacle = idle && decoded.isEmpty() ? feed.obstacle().orElse(null) : null;
         if (obstacle instanceof Obstacle.Missing missing) {
@@ -242,6 +249,8 @@ final class Cursor {
             feed.pass();
         } else if (obstacle instanceof Obstacle.Failed failed) {
             onFailure(feed, failed.error());
+        } else if (idle && decoded.isEmpty() && doubt.isEmpty() && claim.passFinalHole(feed.position())) {
+            claim.generations().extendTo(feed.position());
         }
     }
 
@@ -347,7 +356,8 @@ final class Cursor {
                 || feed().filter(PartitionFeed::isWithinBatch).isPresent();
         if (keepsTurn) {
             parts.inbox().turns().addFirst(this);
-        } else if (gap.isPresent() || feed().filter(PartitionFeed::hasNews).isPresent()) {
+        } else if (gap.isPresent()
+                || feed().filter(feed -> holeFollows || feed.hasNews()).isPresent()) {
             askForTurn();
         }
     }

@@ -77,7 +77,8 @@ final class Fetch implements PartitionFeed.Listener {
                 found.offset(),
                 found.proven(),
                 claim.groupId(),
-                claim.generations().before(found.offset()));
+                claim.generations().before(found.offset()),
+                claim.sweptOffset());
         PartitionFeed opened =
                 new PartitionFeed(parts.scope(), claim.partition(), parts.following(), start, parts.demand(), this);
         feed = Optional.of(opened);
@@ -102,6 +103,13 @@ final class Fetch implements PartitionFeed.Listener {
     @Override
     public void onReport(long highWatermark) {
         claim.onReport(highWatermark, parts.loop().nanoTime());
+    }
+
+    @Override
+    public synchronized void onSwept(long sweptOffset) {
+        if (!closed) {
+            claim.onSwept(sweptOffset);
+        }
     }
 
     Optional<PartitionFeed> feed() {

@@ -37,6 +37,11 @@ public final class SeenGenerations {
         endOffset = end;
     }
 
+    /** Notes that the offsets up to this one have no record, so that the last record stays the one before it. */
+    synchronized void extendTo(long offset) {
+        endOffset = Math.max(endOffset, offset);
+    }
+
     /** The generation of the record before this offset; 0 if unknown. */
     public synchronized long before(long offset) {
         Map.Entry<Long, Long> start = starts.lowerEntry(offset);

@@ -38,6 +38,9 @@ final class Task {
 
     boolean inHandler;
 
+    /** How many records its window has taken before it. Offsets cannot tell that, since they may have holes. */
+    long number;
+
     /** How often the handler was called. */
     int attempts;
 

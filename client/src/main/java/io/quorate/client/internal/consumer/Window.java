@@ -35,6 +35,8 @@ final class Window {
 
     /** The offset after the last record that was taken. */
     private long takenEnd;
+
+    private long taken;
     /** The offset after the highest record that was started. */
     private long startedEnd;
 
@@ -75,6 +77,7 @@ final class Window {
             task.behind = true;
         }
         unordered |= key == null || lastOfKey.size() > 1;
+        task.number = taken++;
         unfinished.add(task);
         takenEnd = record.offset() + 1;
         bytes += task.bytes;
@@ -161,7 +164,7 @@ final class Window {
 
     /** How many records lie between the first unfinished one and the end of those that were taken. */
     long span() {
-        return takenEnd - firstOffset();
+        return unfinished.isEmpty() ? 0 : taken - unfinished.iterator().next().number;
     }
 
     long bytes() {

@@ -102,6 +102,7 @@ final class Committer {
                 .setGroupId(claim.groupId())
                 .setGeneration(claim.token())
                 .setLastGeneration(generations.getOrDefault(claim, 0L))
+                .setText(claim.commitText(offset))
                 .setOffset(offset)));
         return request.build();
     }

@@ -162,6 +162,7 @@ final class Membership implements JoinStream.Listener {
         long committed = grant.hasCommitted() ? grant.getCommitted() : Claim.NONE;
         Claim claim = new Claim(partition, grant.getGroupId(), grant.getGeneration(), committed, lease::holds);
         claim.onCommitted(committed, grant.getLastGeneration());
+        claim.inherit(grant.getText());
         long start = starts.of(claim.groupId());
         if (committed == Claim.NONE && start != Claim.NONE) {
             // Without waiting for a poll, which may never come. If this commit fails, the due ones repeat it.

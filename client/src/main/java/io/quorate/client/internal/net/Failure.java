@@ -111,6 +111,7 @@ public record Failure(
             "QUOTA_EXCEEDED",
             "INVALID_SESSION",
             "HISTORY_CHANGED",
+            "DELETES_MISSED",
             "FORBIDDEN");
 
     public static Failure local(String reason, String message) {

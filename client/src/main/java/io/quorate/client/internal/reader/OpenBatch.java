@@ -39,17 +39,20 @@ final class OpenBatch {
      */
     OpenBatch(ReadBatch source, boolean mayHaveHoles) throws InvalidBatchException {
         SharedBytes bytes = SharedBytes.of(source.getBatch());
-        long baseOffset = source.getBaseOffset();
         this.source = source;
         this.endOffset = endOf(source);
-        int holes = mayHaveHoles ? (int) Math.max(0, endOffset - baseOffset - recordsFrom(source, baseOffset)) : 0;
         this.batch = RecordBatch.at(
-                baseOffset,
-                holes,
+                source.getBaseOffset(),
+                holesIn(source, mayHaveHoles),
                 bytes.array(),
                 bytes.offset(),
                 source.getBatch().size());
         this.cursor = batch.cursor();
+    }
+
+    private static int holesIn(ReadBatch batch, boolean mayHaveHoles) {
+        long baseOffset = batch.getBaseOffset();
+        return mayHaveHoles ? (int) Math.max(0, endOf(batch) - baseOffset - recordsFrom(batch, baseOffset)) : 0;
     }
 
     /** The offset after a batch, according to its unverified header. */
@@ -72,11 +75,11 @@ final class OpenBatch {
         return Math.max(0, isVersion2 ? bytes.getInt(ofVersion2At) + plus : bytes.getInt(COUNT_OF_VERSION_1_AT));
     }
 
-    /** Whether the batch is as its producer sent it. */
-    static boolean isIntact(ReadBatch batch) {
+    /** Whether the batch is as its producer or compaction wrote it. */
+    static boolean isIntact(ReadBatch batch, boolean mayHaveHoles) {
         try {
             SharedBytes bytes = SharedBytes.of(batch.getBatch());
-            BatchHeader.verify(bytes.array(), bytes.offset(), batch.getBatch().size());
+            BatchHeader.verify(bytes.array(), bytes.offset(), batch.getBatch().size(), holesIn(batch, mayHaveHoles));
             return true;
         } catch (InvalidBatchException damaged) {
             return false;

@@ -36,6 +36,9 @@ public final class PartitionFeed {
 
         /** A node has named the end of the log. */
         default void onReport(long highWatermark) {}
+
+        /** A node has named the {@link ReadStart#sweptOffset} with which another read would go on. */
+        default void onSwept(long sweptOffset) {}
     }
 
     /** Makes the object that the application gets for a record. */
@@ -174,7 +177,7 @@ public final class PartitionFeed {
     }
 
     private void reject(ReadBatch batch, String problem) {
-        if (OpenBatch.isIntact(batch)) {
+        if (OpenBatch.isIntact(batch, holesBelow > 0)) {
             stopAt(new Gap.Undecodable(partition, position, Math.max(position, OpenBatch.endOf(batch)), problem));
         } else {
             fail(damage("the batch at offset " + batch.getBaseOffset() + " is damaged: " + problem));

@@ -65,6 +65,9 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     /** Of the record before {@code nextOffset}; 0 if unknown. With it, the next node tells if history has changed. */
     private long lastGeneration;
 
+    /** See {@link ReadStart#sweptOffset}. With it, the next node tells if the reader has missed deletions. */
+    private OptionalLong sweptOffset;
+
     private final boolean limited;
     /** With a limit: the number of records that are still to come. */
     private long remainingRecords;
@@ -103,6 +106,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         this.remainingRecords = config.limit();
         this.nextOffset = start.offset();
         this.lastGeneration = start.lastGeneration();
+        this.sweptOffset = start.sweptOffset();
         this.offsetProven = start.proven();
         this.queue = queue;
         this.listener = listener;
@@ -174,6 +178,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
                 .setLastGeneration(lastGeneration)
                 .setMaxRecords(remainingRecords)
                 .setFollow(follow)
+                .setAcceptsHoles(true)
                 .setMaxBatchVersion(BatchHeader.VERSION_2);
         source.fill(
                 cluster,
@@ -182,6 +187,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
                 request::setSessionToken,
                 request::setMaxStalenessMs);
         untilOffset.ifPresent(request::setUntilOffset);
+        sweptOffset.ifPresent(request::setSweptOffset);
         stream = Optional.of(scope.read(target, request.build(), this));
         if (!paused) {
             prefetch.attach(stream.get());
@@ -251,6 +257,10 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         if (!prefetch.accepts(bytes)) {
             reopen(from);
             return;
+        }
+        if (sweptOffset.orElse(-1) != response.getSweptOffset()) {
+            sweptOffset = OptionalLong.of(response.getSweptOffset());
+            listener.onSwept(response.getSweptOffset());
         }
         boolean hasMoved = end > nextOffset;
         nextOffset = end;
@@ -330,7 +340,8 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
 
     /** A reader of many partitions must know in which one to go back. */
     private QuorateException withPartition(QuorateException error) {
-        if (error.kind() != QuorateException.Kind.HISTORY_CHANGED) {
+        if (error.kind() != QuorateException.Kind.HISTORY_CHANGED
+                && error.kind() != QuorateException.Kind.DELETES_MISSED) {
             return error;
         }
         Map<String, String> metadata = new HashMap<>(error.metadata());

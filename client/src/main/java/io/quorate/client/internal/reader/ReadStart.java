@@ -6,6 +6,7 @@ import io.quorate.client.internal.net.Arguments;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.PartitionOffsets;
 import io.quorate.client.internal.route.ReadSource;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -15,14 +16,16 @@ import java.util.concurrent.CompletableFuture;
  * @param proven  whether the cluster itself has named the offset; then a node that does not know it yet will soon
  * @param groupId of the partition that has named the offset; 0: none has
  * @param lastGeneration of the record before the offset; 0: unknown
+ * @param sweptOffset the application holds no value that a tombstone below it deletes; empty if it holds no records
  */
-public record ReadStart(long offset, boolean proven, long groupId, long lastGeneration) {
+public record ReadStart(long offset, boolean proven, long groupId, long lastGeneration, OptionalLong sweptOffset) {
     public ReadStart(long offset, boolean proven, long groupId) {
-        this(offset, proven, groupId, 0);
+        this(offset, proven, groupId, 0, OptionalLong.empty());
     }
 
+    /** The start of a reader that goes on after a record of this generation. */
     public ReadStart after(long generation) {
-        return new ReadStart(offset, proven, groupId, generation);
+        return new ReadStart(offset, proven, groupId, generation, OptionalLong.of(0));
     }
 
     /** An offset that the caller has chosen. It holds for any topic of the given name. */
@@ -47,7 +50,11 @@ public record ReadStart(long offset, boolean proven, long groupId, long lastGene
                     : tail.response().getHighWatermark();
             boolean isAtEnd = offset == tail.response().getHighWatermark();
             return new ReadStart(
-                    offset, true, tail.groupId(), isAtEnd ? tail.response().getLastGeneration() : 0);
+                    offset,
+                    true,
+                    tail.groupId(),
+                    isAtEnd ? tail.response().getLastGeneration() : 0,
+                    OptionalLong.empty());
         });
     }
 }

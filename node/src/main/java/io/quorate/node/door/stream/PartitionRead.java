@@ -55,6 +55,11 @@ public final class PartitionRead {
             return false;
         }
 
+        /** Empty if the client may get this slice, from this offset on. A refusal ends the read. */
+        default Optional<Refusal> whyRefused(Slice slice, long fromOffset) {
+            return Optional.empty();
+        }
+
         /** Empty if the client takes these batches as they are stored. */
         default Optional<Decoder> decoderFor(List<StoredBatch> batches) {
             return Optional.empty();
@@ -269,6 +274,7 @@ public final class PartitionRead {
         @Override
         public void onSlice(Slice slice) {
             permit.revokeIfStale();
+            outlet.whyRefused(slice, nextOffset).ifPresent(PartitionRead.this::refuse);
             if (ended) {
                 return;
             }

@@ -67,7 +67,10 @@ final class Routes {
 
     private static Route read(String path, String summary) {
         return Route.of("GET", PARTITION + path, LogServiceGrpc.getReadMethod(), summary)
-                .withInput(shape -> shape.without("follow").without("plain").without("maxBatchVersion"))
+                .withInput(shape -> shape.without("follow")
+                        .without("plain")
+                        .without("maxBatchVersion")
+                        .without("acceptsHoles"))
                 .withOutput(shape -> Shape.of(ReadRecord.getDescriptor()));
     }
 

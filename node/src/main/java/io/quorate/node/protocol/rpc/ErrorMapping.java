@@ -216,6 +216,7 @@ public final class ErrorMapping {
                     FEATURE_NOT_ENABLED,
                     INVALID_SESSION,
                     HISTORY_CHANGED,
+                    DELETES_MISSED,
                     UNKNOWN_MEMBER,
                     MEMBER_FENCED,
                     NOT_OWNER,

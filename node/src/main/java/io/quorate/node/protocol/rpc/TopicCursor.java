@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *  varint   count        of the different generations
  *  varint   generation   for each of these, rising, as the distance from the one before
  *  varint   number       for each partition, of the generation of the record before its offset, from 0
+ *  varint   ahead        for each partition, how far its swept offset is above its offset; absent if all are 0
  *  fixed32  CRC-32C      of all before; a wrong character must not skip records
  * </pre>
  */
@@ -45,7 +47,11 @@ public final class TopicCursor {
     /** The different generations, sorted; null after a change. Each event needs the text, and few change them. */
     private long @Nullable [] different;
 
-    private TopicCursor(long groupId, long[] offsets, long[] generations) {
+    /** See {@code ReadResponse.swept_offset}. One that is not above its position has no effect. */
+    private long[] sweptOffsets;
+
+    private TopicCursor(long groupId, long[] offsets, long[] generations, long[] sweptOffsets) {
+        this.sweptOffsets = sweptOffsets;
         this.groupId = groupId;
         this.offsets = offsets;
         this.generations = generations;
@@ -62,7 +68,7 @@ public final class TopicCursor {
         if (text.isEmpty()) {
             long[] none = new long[partitions];
             Arrays.fill(none, NONE);
-            return new TopicCursor(groupId, none, new long[partitions]);
+            return new TopicCursor(groupId, none, new long[partitions], new long[partitions]);
         }
         TopicCursor cursor = decode(text);
         if (cursor.groupId != groupId) {
@@ -100,8 +106,9 @@ public final class TopicCursor {
                         offsets[partition] = in.readUInt64() - 1;
                     }
                     long[] generations = readGenerations(in, partitions);
+                    long[] swept = in.isAtEnd() ? new long[partitions] : readSweptOffsets(in, offsets);
                     if (in.isAtEnd() && Arrays.stream(offsets).allMatch(offset -> offset >= NONE)) {
-                        return new TopicCursor(groupId, offsets, generations);
+                        return new TopicCursor(groupId, offsets, generations, swept);
                     }
                 }
             }
@@ -125,6 +132,14 @@ public final class TopicCursor {
             generations[partition] = different[below(different.length, in.readUInt32())];
         }
         return generations;
+    }
+
+    private static long[] readSweptOffsets(CodedInputStream in, long[] offsets) throws IOException {
+        long[] swept = new long[offsets.length];
+        for (int partition = 0; partition < offsets.length; partition++) {
+            swept[partition] = Math.max(0, offsets[partition] + in.readUInt64());
+        }
+        return swept;
     }
 
     private static int below(int limit, int number) throws InvalidRequestException {
@@ -153,6 +168,7 @@ public final class TopicCursor {
     public void growTo(int partitions) {
         offsets = Arrays.copyOf(offsets, Math.max(offsets.length, partitions));
         generations = Arrays.copyOf(generations, offsets.length);
+        sweptOffsets = Arrays.copyOf(sweptOffsets, offsets.length);
         different = null;
     }
 
@@ -163,6 +179,18 @@ public final class TopicCursor {
     /** The generation of the record before the position; 0 if unknown. */
     public long lastGeneration(int partition) {
         return generations[partition];
+    }
+
+    public long sweptOffset(int partition) {
+        return sweptOffsets[partition];
+    }
+
+    public void setSweptOffset(int partition, long offset) {
+        sweptOffsets[partition] = offset;
+    }
+
+    private long sweptAhead(int partition) {
+        return offsets[partition] == NONE ? 0 : Math.max(0, sweptOffsets[partition] - offsets[partition]);
     }
 
     /** Sets a position. It keeps its generation only if it does not move. */
@@ -179,14 +207,16 @@ public final class TopicCursor {
     }
 
     public TopicCursor copy() {
-        return new TopicCursor(groupId, offsets.clone(), generations.clone());
+        return new TopicCursor(groupId, offsets.clone(), generations.clone(), sweptOffsets.clone());
     }
 
     public String toText() {
         if (different == null) {
             different = Arrays.stream(generations).sorted().distinct().toArray();
         }
-        byte[] bytes = new byte[(offsets.length + different.length + 5) * MAX_VARINT_BYTES + 2 * offsets.length];
+        int swept = IntStream.range(0, offsets.length).anyMatch(each -> sweptAhead(each) > 0) ? offsets.length : 0;
+        byte[] bytes =
+                new byte[(offsets.length + different.length + swept + 5) * MAX_VARINT_BYTES + 2 * offsets.length];
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
             out.writeUInt32NoTag(VERSION);
@@ -201,6 +231,9 @@ public final class TopicCursor {
             }
             for (long generation : generations) {
                 out.writeUInt32NoTag(Arrays.binarySearch(different, generation));
+            }
+            for (int partition = 0; partition < swept; partition++) {
+                out.writeUInt64NoTag(sweptAhead(partition));
             }
         } catch (IOException impossible) {
             throw new UncheckedIOException("the array has room for the longest numbers", impossible);

@@ -135,6 +135,11 @@ public class PartitionLog {
         return 0;
     }
 
+    /** See {@link io.quorate.node.api.Marks#sweptOffset}. */
+    protected long sweptOffset() {
+        return 0;
+    }
+
     /** See {@link io.quorate.node.api.Marks#horizon}. */
     protected long horizon() {
         return 0;

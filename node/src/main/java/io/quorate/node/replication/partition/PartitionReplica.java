@@ -143,6 +143,7 @@ public final class PartitionReplica implements ReplicaListener {
                 reads.breakGeneration(),
                 records.mayHaveHoles(),
                 records.floor(),
+                records.sweptOffset(),
                 records.horizon(),
                 OptionalLong.empty());
     }

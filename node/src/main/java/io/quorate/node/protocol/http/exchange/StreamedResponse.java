@@ -130,8 +130,8 @@ public abstract class StreamedResponse {
 
     /**
      * An EventSource reconnects when a response ends, and gives up for ever after an error status. So it gets a status
-     * only if a retry cannot help. It hides the reason of a status from its page, so HISTORY_CHANGED is always an event.
-     * For other clients the connection is cut after the refusal, so that they cannot take the response for complete.
+     * only if a retry cannot help. It hides the reason of a status from its page, so HISTORY_CHANGED and
+     * DELETES_MISSED are always events. For other clients the connection is cut after the refusal, so that they cannot take the response for complete.
      */
     public final void onRefused(Problem problem) {
         if (over || writing) {
@@ -140,7 +140,7 @@ public abstract class StreamedResponse {
         }
         over = true;
         boolean eventSource = exchange.request().getHeaders().contains(HttpHeader.ACCEPT, EVENTS);
-        boolean mustBeSeen = eventSource && problem.is(Reason.HISTORY_CHANGED);
+        boolean mustBeSeen = eventSource && (problem.is(Reason.HISTORY_CHANGED) || problem.is(Reason.DELETES_MISSED));
         if (events && (begun || mustBeSeen || (problem.retryable() && !problem.is(Reason.UNAUTHENTICATED)))) {
             begin();
             ByteString event = ByteString.copyFromUtf8((mustBeSeen ? RECONNECT_LATE : RECONNECT_SOON)

@@ -3,6 +3,7 @@ package io.quorate.node.protocol.http.records;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.door.stream.MissedDeletes;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
 import io.quorate.node.protocol.http.exchange.Problem;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
@@ -51,6 +52,12 @@ final class ReadPlan {
         /** The generation of the record before the high-water mark; 0 if unknown. */
         long highGeneration;
 
+        /** See {@link ReadResponse#getHorizon}. */
+        private long horizon;
+
+        /** Where a reader that starts now would have its swept offset. */
+        private long sweptOffset;
+
         /** Where to go on, if the partition has lost records that the cursor has passed. */
         private OptionalLong changedAt = OptionalLong.empty();
 
@@ -91,6 +98,7 @@ final class ReadPlan {
     void locate(TopicCalls topicCalls, Runnable then, Consumer<Problem> onRefused) {
         topicCalls.forEach(ranges, this::locate, () -> refusal.or(this::whyChanged)
                 .or(this::whyOutOfRange)
+                .or(this::whyDeletesMissed)
                 .ifPresentOrElse(onRefused, () -> {
                     shareMaxRecords();
                     then.run();
@@ -183,6 +191,11 @@ final class ReadPlan {
         range.highWatermark = marks.getHighWatermark();
         range.highGeneration = marks.getLastGeneration();
         range.endOffset = marks.getHighWatermark();
+        range.horizon = marks.getHorizon();
+        range.sweptOffset = marks.getSweptOffset();
+        if (cursor.position(range.partition).orElse(0) == 0) {
+            cursor.setSweptOffset(range.partition, range.sweptOffset);
+        }
         mayHaveHoles |= marks.getMayHaveHoles();
         if (marks.hasSessionToken()) {
             session =
@@ -248,6 +261,20 @@ final class ReadPlan {
                                         .with("partition", range.partition)
                                         .with("high_watermark", range.highWatermark))
                                 : Problem.unavailable(ends + " on this replica; try again, or ask another node"));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Problem> whyDeletesMissed() {
+        for (Range range : ranges) {
+            Optional<Refusal> missed =
+                    MissedDeletes.check(range.nextOffset, cursor.sweptOffset(range.partition), range.horizon);
+            if (missed.isPresent()) {
+                TopicCursor anew = cursor.copy();
+                ranges.forEach(each -> anew.setSweptOffset(each.partition, each.sweptOffset));
+                return Optional.of(Problem.of(
+                        missed.get().with("partition", range.partition).with("cursor_after_gap", anew.toText())));
             }
         }
         return Optional.empty();

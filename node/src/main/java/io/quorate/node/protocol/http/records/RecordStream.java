@@ -149,6 +149,9 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
             if (response.hasSessionToken()) {
                 begin().put(SESSION_TOKEN, response.getSessionToken());
             }
+            if (response.getMayHaveHoles()) {
+                begin().put("Quorate-Swept-Offset", response.getSweptOffset());
+            }
             if (response.hasStalenessMs()) {
                 begin().put(STALENESS, response.getStalenessMs());
             }

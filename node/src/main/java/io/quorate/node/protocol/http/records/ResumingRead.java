@@ -49,12 +49,16 @@ final class ResumingRead {
     /** Whether a read that does not follow has fixed its end. The client is told that end, so it must be reached. */
     private boolean endFixed;
 
+    /** The end that the sink has asked for. */
+    private final long askedUntilOffset;
+
     ResumingRead(Exchange exchange, NodeCalls calls, ResponseMemory memory, ReadRequest request, Sink sink) {
         this.exchange = exchange;
         this.calls = calls;
         this.memory = memory;
         this.sink = sink;
         this.rest = request.toBuilder().setPlain(true);
+        this.askedUntilOffset = request.hasUntilOffset() ? request.getUntilOffset() : Long.MAX_VALUE;
         this.anyReplica = request.getConsistency() == Consistency.CONSISTENCY_UNSPECIFIED;
         if (anyReplica) {
             rest.setConsistency(Consistency.CONSISTENCY_LINEARIZABLE_ANY_REPLICA);
@@ -119,6 +123,7 @@ final class ResumingRead {
 
     private void advancePast(ReadResponse response) {
         rest.setOffset(response.getNextOffset()).setLastGeneration(generationAfter(response, rest.getLastGeneration()));
+        rest.setSweptOffset(response.getSweptOffset());
         if (response.hasSessionToken()) {
             // The next call may reach another replica, whose watermarks must not be lower.
             rest.setSessionToken(response.getSessionToken());
@@ -132,6 +137,10 @@ final class ResumingRead {
             rest.setUntilOffset(response.getHighWatermark());
         }
         endFixed = !rest.getFollow();
+        // Keys that were written again beyond that end may have lost their records before it.
+        if (endFixed && rest.getUntilOffset() < Math.min(response.getFloor(), askedUntilOffset)) {
+            rest.setUntilOffset(Math.min(response.getFloor(), askedUntilOffset));
+        }
         complete |= endsBy(response.getNextOffset());
     }
 

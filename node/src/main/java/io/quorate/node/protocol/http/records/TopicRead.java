@@ -119,6 +119,7 @@ final class TopicRead {
                 .setGroupId(range.groupId)
                 .setOffset(range.nextOffset)
                 .setLastGeneration(range.lastGeneration)
+                .setSweptOffset(plan.cursor.sweptOffset(range.partition))
                 .setPlain(true)
                 // The plan has fulfilled the session's token. From there on, offsets keep the read from going back.
                 .setConsistency(request.getConsistency());
@@ -133,6 +134,7 @@ final class TopicRead {
             range.lastGeneration = record.getGeneration();
         });
         range.nextOffset = Math.max(range.nextOffset, response.getNextOffset());
+        plan.cursor.setSweptOffset(range.partition, response.getSweptOffset());
         range.remainingRecords -= response.getRecordsCount();
         if (request.getFollow()) {
             range.lowWatermark = Math.max(range.lowWatermark, response.getLowWatermark());
@@ -180,6 +182,13 @@ final class TopicRead {
         public void onResponse(ReadResponse response) {
             List<TopicRecord> records = new ArrayList<>();
             Range range = waiting.element();
+            if (!request.getFollow() && response.getFloor() > range.highWatermark) {
+                // Keys that were written again beyond the read's end may be missing, and its cursor cannot move any
+                // more.
+                onRefused(Problem.unavailable(
+                        "compaction has passed the end of this read; go on with the metadata cursor"));
+                return;
+            }
             take(range, response, records);
             sink.onRecords(records, () -> {
                 plan.pass(range, range.nextOffset);

@@ -141,7 +141,10 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
         lowWatermark = marks.lowWatermark();
         startOffset = Math.max(lowWatermark, offset);
         position = startOffset;
-        coverage.setReached(true).setLowWatermark(lowWatermark).setHighWatermark(marks.highWatermark());
+        coverage.setReached(true)
+                .setLowWatermark(lowWatermark)
+                .setHighWatermark(marks.highWatermark())
+                .setMayHaveHoles(marks.mayHaveHoles());
         if (isDone()) {
             stop();
         } else if (query.backwards()) {

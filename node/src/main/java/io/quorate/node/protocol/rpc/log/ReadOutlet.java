@@ -2,9 +2,11 @@
 package io.quorate.node.protocol.rpc.log;
 
 import io.quorate.node.api.Marks;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.door.stream.Decoder;
+import io.quorate.node.door.stream.MissedDeletes;
 import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.CallGate;
@@ -16,6 +18,7 @@ import io.quorate.v1.ReadResponse;
 import io.quorate.wire.BatchHeader;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +35,8 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     private CallSession session = CallSession.NONE;
     private boolean plain;
     private boolean takesVersion2;
+    private boolean acceptsHoles;
+    private MissedDeletes deletes = new MissedDeletes(OptionalLong.empty());
     private boolean ended;
 
     ReadOutlet(LogContext context) {
@@ -44,7 +49,9 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     final void open(ReadRequest request, UnreadBudget.Account unread) {
         plain = request.getPlain();
         takesVersion2 = Integer.toUnsignedLong(request.getMaxBatchVersion()) >= BatchHeader.VERSION_2;
+        acceptsHoles = plain || request.getAcceptsHoles();
         try {
+            deletes = new MissedDeletes(ReadRequests.sweptOffsetOf(request));
             session = CallSession.ofRead(
                     context, request.getConsistency(), request.hasSessionToken(), request.getSessionToken());
             read = context.door()
@@ -60,6 +67,33 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         } catch (InvalidRequestException invalid) {
             onRefused(invalid.refusal());
         }
+    }
+
+    @Override
+    public final Optional<Refusal> whyRefused(Slice slice, long fromOffset) {
+        if (!acceptsHoles && slice.marks().mayHaveHoles() && hasHole(slice, fromOffset)) {
+            return Optional.of(Refusal.of(
+                            Refusal.Reason.INVALID_ARGUMENT,
+                            "the topic is compacted, so some offsets between " + fromOffset + " and "
+                                    + Math.max(slice.nextOffset(), slice.marks().floor())
+                                    + " have no record, and this client cannot pass such holes;"
+                                    + " upgrade the client, or set accepts_holes or plain in its request")
+                    .with("field", "accepts_holes")
+                    .with("floor", slice.marks().floor()));
+        }
+        return deletes.check(fromOffset, slice.marks());
+    }
+
+    /** A hole anywhere in a batch counts, because such a client takes the whole batch for damaged. */
+    private static boolean hasHole(Slice slice, long fromOffset) {
+        long expected = fromOffset;
+        for (StoredBatch batch : slice.batches()) {
+            if (batch.baseOffset() > expected || batch.baseOffset() + batch.recordCount() < batch.nextOffset()) {
+                return true;
+            }
+            expected = batch.nextOffset();
+        }
+        return expected < slice.nextOffset();
     }
 
     @Override
@@ -99,6 +133,7 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
 
     private ReadResponse withMarks(ReadResponse.Builder response, Marks marks) {
         session.extend(marks, response::setSessionToken);
+        deletes.note(marks);
         marks.stalenessMillis().ifPresent(response::setStalenessMs);
         if (marks.lastGeneration() > 0) {
             response.setLastGeneration(marks.lastGeneration());
@@ -107,6 +142,9 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
                 .setLowWatermark(marks.lowWatermark())
                 .setGeneration(marks.generation())
                 .setMayHaveHoles(marks.mayHaveHoles())
+                .setFloor(marks.floor())
+                .setHorizon(marks.horizon())
+                .setSweptOffset(deletes.sweptOffset())
                 .build();
     }
 

@@ -8,6 +8,7 @@ import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.v1.Consistency;
 import io.quorate.v1.ReadRequest;
+import java.util.OptionalLong;
 
 /** Checks the fields of a read, and converts them for the node. */
 final class ReadRequests {
@@ -63,6 +64,14 @@ final class ReadRequests {
             case EARLIEST -> requireTrue("earliest", request.getEarliest(), new ReadSpec.From.Earliest());
             case FROM_NOT_SET -> new ReadSpec.From.Earliest();
         };
+    }
+
+    static OptionalLong sweptOffsetOf(ReadRequest request) throws InvalidRequestException {
+        if (request.hasSweptOffset() && !request.hasOffset()) {
+            throw new InvalidRequestException(
+                    "swept_offset", "is about the records before `offset`; set both, or leave it out");
+        }
+        return Requests.optional(request.hasSweptOffset(), "swept_offset", request.getSweptOffset());
     }
 
     private static ReadSpec.From requireTrue(String field, boolean value, ReadSpec.From from)
