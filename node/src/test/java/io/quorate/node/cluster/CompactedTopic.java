@@ -214,21 +214,14 @@ final class CompactedTopic {
 
     /** All records that the node's own replica has. */
     List<Row> rows(VirtualNode node) {
-        List<StoredBatch> batches = new ArrayList<>();
-        long offset = 0;
-        while (offset < base(node).floor()) {
-            batches.addAll(base(node).base().orElseThrow().read(offset, 1 << 20));
-            offset = batches.get(batches.size() - 1).nextOffset();
-        }
         VirtualCluster.Collected read = cluster.read(
                 node,
                 TABLE,
-                new ReadSpec(new ReadSpec.From.Offset(offset), OptionalLong.empty(), 0, false, ReadConsistency.LOCAL));
+                new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LOCAL));
         assertNull(read.refusal);
-        batches.addAll(read.entries);
         List<Row> rows = new ArrayList<>();
         try {
-            for (StoredBatch batch : batches) {
+            for (StoredBatch batch : read.entries) {
                 for (RecordCursor record = batch.open().cursor(); record.next(); ) {
                     rows.add(new Row(
                             record.offset(),

@@ -167,8 +167,13 @@ final class StepRun {
             isWaiting = true;
             // The manifest must know each break that its last entry has passed, and the search sees at least these.
             EntryId applied = replica.appliedId();
-            resume(() ->
-                    install(done, applied, partition.replica().base().manifest().breaks()));
+            resume(() -> {
+                isWaiting = true;
+                partition
+                        .log()
+                        .findAllBreaks(found -> resume(
+                                () -> found.ifOkOrElse(breaks -> install(done, applied, breaks), refusal -> giveUp())));
+            });
         } else if (members.nowNanos() - sinceNanos < LONGEST_WAIT * members.patienceNanos()) {
             pause(LOOK_NANOS, () -> awaitMembers(done, sinceNanos));
         } else {

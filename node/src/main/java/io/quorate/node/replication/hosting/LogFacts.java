@@ -8,12 +8,13 @@ import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.OptionalLong;
+import io.quorate.node.replication.base.Manifest;
 
 /**
  * The extent of a running replica's log, at one moment. The offsets are those after the last record.
  *
  * @param leaderId the leader's node; 0 if the replica knows none
- * @param bytes the size on the disk; empty while the log is being replaced
+ * @param bytes the size on the disk, with the packs of its base; empty while the log is being replaced
  */
 public record LogFacts(
         long generation,
@@ -32,16 +33,18 @@ public record LogFacts(
         long committed = core.offsetAt(core.commitIndex() + 1)
                 .orElseGet(() -> hosted.view().highWatermark());
         boolean isReadable = !replica.isBeingReplaced();
+        long firstOffset = isReadable ? replica.store().firstOffset() : 0;
+        Manifest base = replica.base().manifest();
         return new LogFacts(
                 core.term(),
                 core.leader().map(MemberId::node).map(NodeId::value).orElse(0),
-                Math.max(replica.lowWatermark(), isReadable ? replica.store().firstOffset() : 0),
+                Math.max(replica.lowWatermark(), firstOffset > replica.base().floor() ? firstOffset : base.startOffset()),
                 committed,
                 core.offsetAt(core.durableIndex() + 1).orElse(committed),
                 core.nextOffset(),
                 core.isQuiescent(),
                 core.membership().isVoter(core.self()),
-                isReadable ? OptionalLong.of(bytesOf(replica.store())) : OptionalLong.empty());
+                isReadable ? OptionalLong.of(bytesOf(replica.store()) + base.bytes()) : OptionalLong.empty());
     }
 
     private static long bytesOf(LogStore store) {

@@ -8,6 +8,9 @@ import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.log.TermStarts;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import io.quorate.node.replication.base.Manifest.Break;
+import io.quorate.node.replication.partition.PartitionLog.End;
+import java.util.Optional;
 
 /**
  * Tells whether the applied log has the records that a reader has seen. The reader names its next offset, and the
@@ -73,7 +76,7 @@ final class History {
     }
 
     /**
-     * The first term after the newest break that the applied log shows; 0 if it shows none. If a backup is restored
+     * The first term after the newest break that the base or the applied log shows; 0 if they show none. If a backup is restored
      * twice, the generations of the first restore are only a little below it.
      */
     long breakTerm() {
@@ -89,7 +92,47 @@ final class History {
                 }
             }
         }
-        return breakTerm;
+        long newest = breakTerm;
+        for (Break packed : log.packedBreaks()) {
+            if (!isStandIn(packed) && packed.place().generation() <= searchedTerm) {
+                newest = Math.max(newest, packed.place().generation());
+            }
+        }
+        return newest;
+    }
+
+    private static boolean isStandIn(Break packed) {
+        return packed.generationBefore() == 0;
+    }
+
+    /** Finds the end of the generations up to this one. */
+    private void findEnd(long generation, Consumer<Result<End>> answer) {
+        log.findEnd(
+                generation,
+                found -> answer.accept(found.map(end ->
+                        end.isTrimmed() && generation > 0 && log.hasPackedRecords() ? endInBase(generation, end) : end)));
+    }
+
+    /**
+     * A base knows only its breaks, and not its elections. So a generation reaches to the next break or to the floor, as
+     * far as it can tell.
+     *
+     * @param trimmed what the log alone answers
+     */
+    private End endInBase(long generation, End trimmed) {
+        Optional<Break> next = packedBreakAfter(generation);
+        if (next.filter(History::isStandIn).isPresent()) {
+            return new End(next.get().place().generation(), trimmed.offset(), true);
+        }
+        long last = Math.min(trimmed.generation(), next.map(Break::generationBefore).orElse(Long.MAX_VALUE));
+        long offset = Math.min(log.baseFloor(), next.map(each -> each.place().offset()).orElse(Long.MAX_VALUE));
+        return Breaks.lieBetween(generation, last) ? trimmed : new End(Math.min(generation, last), offset, false);
+    }
+
+    private Optional<Break> packedBreakAfter(long generation) {
+        return log.packedBreaks().stream()
+                .filter(each -> each.place().generation() > generation)
+                .findFirst();
     }
 
     /**
@@ -109,13 +152,13 @@ final class History {
     /** Answers with the offset to go on from, or with nothing if the log has what the reader has seen. */
     void compare(long offset, long generation, Consumer<Result<OptionalLong>> answer) {
         if (generation > appliedTerm() || mayBeOfOtherHistory(generation)) {
-            log.findEndWhile(
-                    this::isBeforeFirstBreak,
+            findEnd(
+                    lastBeforeFirstBreak(),
                     found -> answer.accept(found.flatMap(end -> changedAt(Math.min(offset, end.offset())))));
             return;
         }
-        log.findEndWhile(
-                term -> term <= generation,
+        findEnd(
+                generation,
                 found -> answer.accept(found.flatMap(end -> {
                     // If the break itself is trimmed, nothing tells any more on which side of it the reader's offset
                     // was.
@@ -140,12 +183,16 @@ final class History {
      * </ol>
      */
     private boolean mayBeOfOtherHistory(long generation) {
-        return Breaks.lieBetween(0, generation) && log.lacks(generation);
+        return Breaks.lieBetween(0, generation)
+                && (log.lacks(generation)
+                        || packedBreakAfter(generation)
+                                .filter(next -> !isStandIn(next) && next.generationBefore() < generation)
+                                .isPresent());
     }
 
-    /** False for all generations of a log without a break. */
-    private boolean isBeforeFirstBreak(long generation) {
-        return !Breaks.lieBetween(0, generation) && Breaks.lieBetween(generation, appliedTerm());
+    /** No generation before the first break is higher. Negative for a log without a break. */
+    private long lastBeforeFirstBreak() {
+        return Math.min(Breaks.JUMP / 2, Breaks.firstNotBefore(appliedTerm())) - 1;
     }
 
     private Result<OptionalLong> changedAt(long offset) {
@@ -153,8 +200,8 @@ final class History {
     }
 
     void endOf(long generation, Consumer<Result<GenerationEnd>> answer) {
-        log.findEndWhile(
-                mayBeOfOtherHistory(generation) ? this::isBeforeFirstBreak : term -> term <= generation,
+        findEnd(
+                mayBeOfOtherHistory(generation) ? lastBeforeFirstBreak() : generation,
                 found -> answer.accept(found.flatMap(end ->
                         new Result.Ok<>(new GenerationEnd(Math.min(generation, end.generation()), end.offset())))));
     }

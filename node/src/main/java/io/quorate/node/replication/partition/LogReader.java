@@ -22,6 +22,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import io.quorate.node.replication.partition.PartitionLog.Sweep;
 
 /**
  * One read of a partition. It delivers applied batches to its sink as fast as the sink takes them. Event loop only.
@@ -62,6 +63,9 @@ final class LogReader implements ReadSession {
 
     /** The offset at which the read ends, exclusive. */
     private long endOffset;
+
+    /** The client's own end. {@link #endOffset} never passes it. */
+    private long untilOffset;
 
     /** The read ends when it has delivered this many more records. */
     private long remainingRecords;
@@ -115,6 +119,7 @@ final class LogReader implements ReadSession {
         if (bound < 0) {
             bound = Long.MAX_VALUE;
         }
+        untilOffset = bound;
         if (!spec.follow()) {
             // A read that does not follow ends where the log ends now, even if writers never pause.
             bound = Math.min(bound, log.endOffset());
@@ -198,7 +203,9 @@ final class LogReader implements ReadSession {
         }
         partition.replica().noteReader();
         long lowWatermark = log.startOffset();
-        if (next.offset() < lowWatermark) {
+        if (partition.replica().isBehindBase()) {
+            refuse(PartitionRefusals.behindBase(partition.name()));
+        } else if (next.offset() < lowWatermark) {
             refuse(PartitionRefusals.trimmed(partition.name(), next.offset(), lowWatermark));
         } else if (next.offset() >= endOffset || remainingRecords <= 0) {
             end();
@@ -210,6 +217,8 @@ final class LogReader implements ReadSession {
     }
 
     private void readChunk() {
+        // The base lacks the records that later ones below its floor have replaced. A table is whole only with those.
+        endOffset = Math.max(endOffset, Math.min(untilOffset, log.floor()));
         Chunk recent = log.readAtOnce(next, chunkBytes());
         if (recent != null) {
             handOverIfThereIsRoom(recent);
@@ -281,7 +290,12 @@ final class LogReader implements ReadSession {
         long reached = Math.min(next.offset(), endOffset);
         if (reached > from) {
             List<StoredBatch> batches = count == all.size() ? all : List.copyOf(all.subList(0, count));
-            respond(marks -> sink.onSlice(new Slice(batches, reached, marks)));
+            boolean endsInHole = count < all.size() && (count == 0 || all.get(count - 1).nextOffset() < reached);
+            // The log reaches this far in the generation of the next record, on whichever side of a break that is.
+            long generation = endsInHole ? all.get(count).generation() : 0;
+            Sweep sweep = chunk.sweep();
+            respond(marks -> sink.onSlice(
+                    new Slice(batches, reached, generation, marks.withSweep(sweep.sweptOffset(), sweep.horizon()))));
         }
         loop.execute(resume);
     }

@@ -26,16 +26,21 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Manifest.Break;
+import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.wire.CodecUnavailableException;
 
 /**
- * Knows where the records of a partition lie: recent ones in the memory of the Raft core, older ones in segments. Every
- * reader of records asks this class. Event loop only.
+ * Knows where the records of a partition lie: recent ones in the memory of the Raft core, older ones in segments, and those
+ * below the floor in the packs of the base. Every reader of records asks this class. Event loop only.
  *
- * <p>The read thread does the work on the disk. That thread also deletes segments, so an entry cannot vanish between two
- * steps of one task. A read that fails is refused with the reason, and the replica hears of the fault. So damage is
+ * <p>The read thread does the work on the disk. That thread also deletes segments and packs, so a task finds all that
+ * was there when the loop submitted it. A read that fails is refused with the reason, and the replica hears of the fault. So damage is
  * never skipped, and is repaired (promise P8).
  *
  * <p>Batches are read from the disk in <em>turns</em>, so all readers of a node together hold only a few chunks. A
@@ -43,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  */
 public class PartitionLog {
     /** Largest size of a chunk, in {@link StoredBatch#sizeBytes}. A chunk has one batch even if that is larger. */
-    static final int CHUNK_BYTES = 512 << 10;
+    public static final int CHUNK_BYTES = 512 << 10;
 
     /**
      * The first record that is kept stands in for a trimmed break, which may lie far before it. A consumer may have
@@ -61,7 +66,7 @@ public class PartitionLog {
      *
      * @param index spares the search for the offset; 0 if unknown. It means nothing to a reader
      */
-    record Place(long offset, long index) {
+    public record Place(long offset, long index) {
         Place(long offset) {
             this(offset, 0);
         }
@@ -72,7 +77,17 @@ public class PartitionLog {
      *
      * @param sizeBytes of all that was read for them
      */
-    record Chunk(List<StoredBatch> batches, Place next, long sizeBytes) {}
+    public record Chunk(List<StoredBatch> batches, Place next, long sizeBytes, Sweep sweep) {}
+
+    /** How far compaction had come when a chunk was read; see {@link io.quorate.node.api.Marks}. */
+    public record Sweep(long sweptOffset, long horizon) {
+        static final Sweep NONE = new Sweep(0, 0);
+    }
+
+    private interface Visibility {
+        @Nullable
+        StoredBatch partOf(StoredBatch appended);
+    }
 
     /** The committed records of one generation, and the times of its first and last entry. */
     public record Generation(long generation, long firstOffset, long nextOffset, long firstMillis, long lastMillis) {}
@@ -96,6 +111,8 @@ public class PartitionLog {
     private long heldFromOffset;
 
     private long heldFromIndex;
+    private long replacements;
+    private boolean isCompacted;
 
     public PartitionLog(Replica replica, PartitionStateMachine machine) {
         this.replica = replica;
@@ -115,34 +132,62 @@ public class PartitionLog {
     final void noteBeginning() {
         heldFromOffset = replica.store().firstOffset();
         heldFromIndex = replica.store().firstIndex();
+        replacements++;
+    }
+
+    /** Rises whenever an offset may have got another record, so that an index of the log must be made anew. */
+    public long replacements() {
+        return replacements;
+    }
+
+    void configure(TopicSettings settings) {
+        isCompacted = settings.isCompacted();
     }
 
     /**
      * Readers start here. A replica that started from a snapshot lacks the trimmed records, even if it has not applied
      * the trim yet. For what the disk must keep, see {@link Replica#keepFromOffset}.
      */
-    long startOffset() {
-        return Math.max(machine.lowWatermark(), heldFromOffset);
+    public long startOffset() {
+        return Math.max(machine.lowWatermark(), heldFromOffset > baseFloor() ? heldFromOffset : manifest().startOffset());
     }
 
     /** Readers end here. For the offset of the next append, see {@link PartitionStateMachine#nextOffset}. */
-    long endOffset() {
+    public long endOffset() {
         return machine.nextOffset();
+    }
+
+    /** The records below this offset are read from the base; 0 without one. */
+    public final long baseFloor() {
+        return replica.base().floor();
     }
 
     /** See {@link io.quorate.node.api.Marks#floor}. */
     protected long floor() {
-        return 0;
+        return baseFloor();
     }
 
     /** See {@link io.quorate.node.api.Marks#sweptOffset}. */
     protected long sweptOffset() {
-        return 0;
+        return manifest().sweptOffset();
     }
 
     /** See {@link io.quorate.node.api.Marks#horizon}. */
     protected long horizon() {
-        return 0;
+        return manifest().horizon();
+    }
+
+    private Sweep sweep() {
+        return sweptOffset() == 0 && horizon() == 0 ? Sweep.NONE : new Sweep(sweptOffset(), horizon());
+    }
+
+    Manifest manifest() {
+        return replica.base().manifest();
+    }
+
+    /** Whether readers start in the base. */
+    public boolean hasPackedRecords() {
+        return baseFloor() > startOffset();
     }
 
     /** First index that is on this disk and not trimmed. */
@@ -168,9 +213,9 @@ public class PartitionLog {
         return appended;
     }
 
-    /** Whether {@link #visiblePart} may leave anything out. */
+    /** A read must know that from its start, so it is true before the first pack. */
     protected boolean mayHaveHoles() {
-        return false;
+        return isCompacted || hasPackedRecords();
     }
 
     /** The size of the newest applied entry, if it is in memory. */
@@ -188,44 +233,53 @@ public class PartitionLog {
      */
     @Nullable
     Chunk readAtOnce(Place from, int maxBytes) {
-        List<LogEntry> recent = recentEntries(from, maxBytes);
-        return recent == null ? null : chunkOf(from, recent);
+        List<LogEntry> recent = from.offset() < baseFloor() ? null : recentEntries(from, maxBytes);
+        return recent == null ? null : chunkOf(from, recent, this::visiblePart, sweep());
     }
 
     /** Reads a chunk in a turn. A shortage of files is no fault: after a pause, the answer has got no further. */
     boolean read(Place from, int maxBytes, Runnable onTurn, Consumer<Result<Chunk>> answer) {
-        return inTurn(from, maxBytes, onTurn, entries -> new Result.Ok<>(chunkOf(from, entries)), answer, fault -> {
+        Result<Chunk> nothing = new Result.Ok<>(new Chunk(List.of(), from, 0, sweep()));
+        // After a trim of the whole base, the marks would deny the holes of its chunk.
+        Consumer<Result<Chunk>> unlessTrimmed =
+                from.offset() < baseFloor() ? chunk -> answer.accept(hasPackedRecords() ? chunk : nothing) : answer;
+        return inTurn(onTurn, () -> start(from, maxBytes, this::visiblePart), Result.Ok::new, unlessTrimmed, fault -> {
             if (fault instanceof ShortageException) {
-                Chunk nothing = new Chunk(List.of(), from, 0);
-                replica.health().afterShortage(() -> answer.accept(new Result.Ok<>(nothing)));
+                replica.health().afterShortage(() -> answer.accept(nothing));
             } else {
                 refuse(fault, answer);
             }
         });
     }
 
-    /** Reads a chunk in a turn, and lets the read thread work on it. An exception in the work fails the replica. */
-    <T> boolean scan(long offset, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
-        Place from = new Place(offset);
-        return inTurn(
-                from,
-                CHUNK_BYTES,
-                onTurn,
-                entries -> work.apply(chunkOf(from, entries)),
-                answer,
-                fault -> refuse(fault, answer));
+    /**
+     * Reads a chunk in a turn, and lets the read thread work on it. A missing codec is a refusal. Any other exception in
+     * the work fails the replica.
+     *
+     * @param offset at or after the start, and before the end
+     * @param maxBytes 0 for one batch
+     */
+    public <T> boolean scan(
+            long offset, int maxBytes, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
+        Supplier<Supplier<Chunk>> reading = () -> start(new Place(offset), maxBytes, this::visiblePart);
+        return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
     }
 
-    /** Like {@link #scan}, for the one batch that was appended with this offset, whatever readers get of it. */
-    <T> boolean scanAppended(
-            long offset, Runnable onTurn, Function<StoredBatch, Result<T>> work, Consumer<Result<T>> answer) {
-        return inTurn(
-                new Place(offset),
-                0,
-                onTurn,
-                entries -> work.apply(batchOf(entries.get(0))),
-                answer,
-                fault -> refuse(fault, answer));
+    /**
+     * Like {@link #scan}, for the one batch that was appended with this offset, whatever readers get of it. Below the
+     * floor, the chunk has what is left of that batch, or else a later one.
+     */
+    <T> boolean scanAppended(long offset, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
+        Supplier<Supplier<Chunk>> reading = () -> start(new Place(offset), 0, appended -> appended);
+        return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
+    }
+
+    /** Like {@link #scan}, for the batch with the last record of a key below the floor. The chunk may have none. */
+    public <T> boolean scanPacked(
+            byte[] key, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
+        Supplier<Supplier<Chunk>> reading =
+                () -> startInBase(base -> base.findKey(key).stream().toList());
+        return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
     }
 
     /** The batch that was appended with this offset, even if it is not committed; empty unless it is in memory. */
@@ -238,37 +292,49 @@ public class PartitionLog {
         turns.forget(onTurn);
     }
 
-    private Chunk chunkOf(Place from, List<LogEntry> entries) {
+    private static Chunk chunkOf(Place from, List<LogEntry> entries, Visibility visible, Sweep sweep) {
+        if (entries.get(0).baseOffset() > from.offset()) {
+            throw new IllegalStateException("a read from offset " + from.offset() + " would skip to "
+                    + entries.get(0).baseOffset());
+        }
         List<StoredBatch> batches = new ArrayList<>(entries.size());
         long sizeBytes = 0;
         for (LogEntry entry : entries) {
             sizeBytes += entry.sizeBytes();
-            StoredBatch batch = entry.type() == EntryType.RECORDS ? visiblePart(batchOf(entry)) : null;
+            StoredBatch batch = entry.type() == EntryType.RECORDS ? visible.partOf(batchOf(entry)) : null;
             if (batch != null && batch.nextOffset() > from.offset()) {
                 batches.add(batch);
             }
         }
         LogEntry last = entries.get(entries.size() - 1);
-        return new Chunk(batches, new Place(last.nextOffset(), last.index() + 1), sizeBytes);
+        return new Chunk(batches, new Place(last.nextOffset(), last.index() + 1), sizeBytes, sweep);
     }
 
-    /** The turn lasts until the answer has been taken, because it limits the memory of chunks that are under way. */
+    /**
+     * The turn lasts until the answer has been taken, because it limits the memory of chunks that are under way.
+     *
+     * @param reading starts to read, on the loop. The read thread gets the chunk from its result
+     */
     private <T> boolean inTurn(
-            Place from,
-            int maxBytes,
             Runnable onTurn,
-            Function<List<LogEntry>, Result<T>> work,
+            Supplier<Supplier<Chunk>> reading,
+            Function<Chunk, Result<T>> work,
             Consumer<Result<T>> answer,
             Consumer<StorageException> onFault) {
         if (!turns.begin(onTurn)) {
             return false;
         }
-        List<LogEntry> recent = recentEntries(from, maxBytes);
-        Supplier<List<LogEntry>> entries = recent == null ? startReading(from, maxBytes) : () -> recent;
+        Supplier<Chunk> chunk = reading.get();
         replica.access()
-                .offload(
+                .<Result<T>>offload(
                         replica.context().readExecutor(),
-                        store -> work.apply(entries.get()),
+                        store -> {
+                            try {
+                                return work.apply(chunk.get());
+                            } catch (CodecUnavailableException missing) {
+                                return new Result.Refused<>(PartitionRefusals.noCodec(missing));
+                            }
+                        },
                         result -> endTurn(answer, result),
                         fault -> endTurn(onFault, fault));
         return true;
@@ -282,11 +348,44 @@ public class PartitionLog {
         }
     }
 
+    /** Below the floor the base is read even if the log still has the entries, so all replicas serve the same. */
+    private Supplier<Chunk> start(Place from, int maxBytes, Visibility visible) {
+        if (from.offset() < baseFloor()) {
+            return startInBase(base -> base.read(from.offset(), maxBytes));
+        }
+        List<LogEntry> recent = recentEntries(from, maxBytes);
+        Supplier<List<LogEntry>> entries = recent == null ? startReading(from, maxBytes) : () -> recent;
+        Sweep sweep = sweep();
+        return () -> chunkOf(from, entries.get(), visible, sweep);
+    }
+
+    /**
+     * The chunk ends with its last batch, and not with the hole behind it. A break may lie in that hole, and a reader
+     * that names the generation of its last record would then seem to have seen records that the break has lost.
+     */
+    private Supplier<Chunk> startInBase(Function<Base, List<StoredBatch>> read) {
+        Base base = replica.base().base().orElseThrow();
+        Sweep sweep = sweep();
+        return ParallelExecutor.ahead(replica.context().readExecutor(), () -> {
+            List<StoredBatch> batches = read.apply(base);
+            long next = batches.isEmpty()
+                    ? base.manifest().floor()
+                    : batches.get(batches.size() - 1).nextOffset();
+            return new Chunk(
+                    batches,
+                    new Place(next),
+                    batches.stream().mapToLong(StoredBatch::sizeBytes).sum(),
+                    sweep);
+        });
+    }
+
     /** A deletion that runs meanwhile ends before the start of the log. A later one waits for this read. */
     private Supplier<List<LogEntry>> startReading(Place from, int maxBytes) {
         LogStore store = replica.store();
-        // Entries before the first kept index hold no kept records, so they can be skipped.
-        long known = from.index() == 0 ? 0 : Math.max(from.index(), keepFromIndex());
+        // Entries before the first kept index hold no kept records, so they can be skipped. At the floor, the entry
+        // may be one without records in a segment that the base has replaced.
+        boolean isAtFloor = baseFloor() > 0 && from.offset() <= replica.keepFromOffset();
+        long known = from.index() == 0 || isAtFloor ? 0 : Math.max(from.index(), keepFromIndex());
         long last = Math.min(replica.appliedIndex(), replica.core().tailStart() - 1);
         return ParallelExecutor.ahead(replica.context().readExecutor(), () -> {
             long first = known == 0 ? store.indexOfOffset(from.offset()) : known;
@@ -327,28 +426,45 @@ public class PartitionLog {
         long applied = replica.appliedIndex();
         long end = endOffset();
         long latest = replica.context().time().millis() + ClusterClock.FUTURE_MILLIS;
+        Optional<Base> base = replica.base().base().filter(held -> hasPackedRecords());
+        long floor = baseFloor();
         offload(
                 store -> {
+                    OptionalLong packed = base.map(held -> held.findOffset(appendTimeMillis, latest))
+                            .orElse(OptionalLong.empty());
+                    if (packed.isPresent()) {
+                        return packed.getAsLong();
+                    }
                     long index = store.indexOfTimestamp(appendTimeMillis, latest, applied);
                     // An entry without records has the offset of the next one.
-                    return index > applied ? end : entry(store, index).baseOffset();
+                    return index > applied ? end : Math.max(floor, entry(store, index).baseOffset());
                 },
                 found -> answer.accept(found.map(offset -> Math.max(offset, startOffset()))));
     }
 
-    /** Finds when a committed record was appended. Empty if it is deleted, or if the log cannot be read now. */
+    /**
+     * Finds when a committed record was appended, or the next one if it is in a hole. Empty if it is trimmed, or if the
+     * log cannot be read now.
+     */
     public void findAppendTime(long offset, Consumer<OptionalLong> answer) {
+        Consumer<Optional<Long>> tell =
+                found -> answer.accept(found.map(OptionalLong::of).orElse(OptionalLong.empty()));
         LogEntry recent = inMemory(offset);
-        if (recent != null) {
+        if (offset < baseFloor()) {
+            Optional<Base> base = replica.base().base().filter(held -> offset >= startOffset());
+            probe(
+                    store -> base.flatMap(held -> held.read(offset, 0).stream().findFirst())
+                            .map(StoredBatch::appendTimeMillis),
+                    tell);
+        } else if (recent != null) {
             answer.accept(OptionalLong.of(recent.timestampMillis()));
-            return;
+        } else {
+            probe(
+                    store -> offset < store.firstOffset()
+                            ? Optional.empty()
+                            : Optional.of(entry(store, store.indexOfOffset(offset)).timestampMillis()),
+                    tell);
         }
-        probe(
-                store -> offset < store.firstOffset()
-                        ? Optional.empty()
-                        : Optional.of(entry(store, store.indexOfOffset(offset))),
-                found -> answer.accept(
-                        found.stream().mapToLong(LogEntry::timestampMillis).findFirst()));
     }
 
     // ---- generations
@@ -365,17 +481,17 @@ public class PartitionLog {
         new GenerationWalk(this, replica, limit, isLate, loop, answer).start(before);
     }
 
-    /** Finds the end of the applied generations that pass the test. It reads at most the first entry of one leader. */
-    void findEndWhile(LongPredicate isEarly, Consumer<Result<End>> answer) {
+    /** Finds where the applied generations up to this one end in the log. It reads at most the first entry of one leader. */
+    void findEnd(long generation, Consumer<Result<End>> answer) {
         TermStarts terms = replica.core().terms();
         long applied = replica.appliedIndex();
-        long index = lastIndexWhile(terms, isEarly);
+        long index = lastIndexUpTo(terms, generation);
         long term = terms.termAt(index);
         long next = index + 1;
         OptionalLong inMemory = index == applied
                 ? OptionalLong.of(machine.nextOffset())
                 : replica.core().offsetAt(next);
-        if (!isEarly.test(term)) {
+        if (term > generation) {
             answer.accept(new Result.Ok<>(new End(term, startOffset(), true)));
         } else if (inMemory.isPresent()) {
             answer.accept(new Result.Ok<>(new End(term, inMemory.getAsLong(), false)));
@@ -387,28 +503,48 @@ public class PartitionLog {
     /** Whether the applied log has no entry of this generation, although it reaches back before it. */
     boolean lacks(long generation) {
         TermStarts terms = replica.core().terms();
-        return terms.termAt(lastIndexWhile(terms, term -> term <= generation)) < generation;
+        return terms.termAt(lastIndexUpTo(terms, generation)) < generation;
     }
 
-    /** The last applied entry whose term passes the test; the last trimmed one if there is none. */
-    private long lastIndexWhile(TermStarts terms, LongPredicate isEarly) {
+    /** The last applied entry of this generation or an earlier one; the last trimmed one if there is none. */
+    private long lastIndexUpTo(TermStarts terms, long generation) {
         long before = lastTrimmedIndex();
         long index = replica.appliedIndex();
-        while (index > before && !isEarly.test(terms.termAt(index))) {
+        while (index > before && terms.termAt(index) > generation) {
             index = Math.max(before, terms.firstIndexOfTermAt(index) - 1);
         }
         return index;
     }
 
-    /** Finds all breaks that the applied log shows. */
+    /** The breaks that the base knows, the oldest first. A base that is trimmed away knows none. */
+    List<Break> packedBreaks() {
+        return hasPackedRecords() ? manifest().breaks() : List.of();
+    }
+
     void findBreaks(Consumer<Result<Breaks.Found>> answer) {
+        long generation = replica.core().term();
+        findAllBreaks(found -> answer.accept(found.map(breaks -> new Breaks.Found(
+                replica.name().groupId(),
+                generation,
+                breaks.stream().map(Break::place).toList()))));
+    }
+
+    /**
+     * Finds all breaks that the base and the applied log show, the oldest first. The first kept record stands in for the
+     * breaks that were trimmed, and the generation before it is 0.
+     */
+    public void findAllBreaks(Consumer<Result<List<Break>>> answer) {
         TermStarts terms = replica.core().terms();
         long applied = replica.appliedIndex();
         long trimmed = lastTrimmedIndex();
         // By the index after each break: its generation.
         Map<Long, Long> starts = new TreeMap<>();
         long trimmedTerm = terms.termAt(trimmed);
-        if (Breaks.lieBetween(0, trimmedTerm)) {
+        List<Break> packed = packedBreaks().stream()
+                .filter(each -> each.place().generation() <= trimmedTerm)
+                .toList();
+        long lastPacked = packed.isEmpty() ? 0 : packed.get(packed.size() - 1).place().generation();
+        if (Breaks.lieBetween(lastPacked, trimmedTerm)) {
             starts.put(trimmed + 1, trimmedTerm);
         }
         for (long index = applied; index > trimmed; ) {
@@ -420,23 +556,23 @@ public class PartitionLog {
         }
         long end = machine.nextOffset();
         long nowMillis = replica.context().time().millis();
-        long generation = replica.core().term();
-        long groupId = replica.name().groupId();
         long firstOffset = startOffset();
         Map<Long, Long> termsBefore = new TreeMap<>();
         starts.keySet().forEach(index -> termsBefore.put(index, terms.termAt(index - 1)));
         offload(
                 store -> {
-                    List<Breaks.Place> places = new ArrayList<>();
+                    List<Break> breaks = new ArrayList<>(packed);
                     starts.forEach((index, term) -> {
                         Breaks.Place place = place(store, term, term == trimmedTerm, index, applied)
                                 .orElse(new Breaks.Place(term, end, nowMillis));
-                        places.add(doubtAt(store, index, applied)
-                                .map(doubt -> place.doubting(
-                                        Math.max(firstOffset, doubt.fromOffset()), termsBefore.getOrDefault(index, 0L)))
-                                .orElse(place));
+                        long before = termsBefore.getOrDefault(index, 0L);
+                        breaks.add(new Break(
+                                term == trimmedTerm ? 0 : before,
+                                doubtAt(store, index, applied)
+                                        .map(doubt -> place.doubting(Math.max(firstOffset, doubt.fromOffset()), before))
+                                        .orElse(place)));
                     });
-                    return new Breaks.Found(groupId, generation, List.copyOf(places));
+                    return List.copyOf(breaks);
                 },
                 answer);
     }
@@ -466,7 +602,9 @@ public class PartitionLog {
     }
 
     private long lastTrimmedIndex() {
-        return Math.max(replica.core().terms().before().index(), keepFromIndex() - 1);
+        // A replica with a base also deletes segments that no trim names.
+        long kept = baseFloor() == 0 ? keepFromIndex() : Math.max(keepFromIndex(), replica.firstReadableIndex());
+        return Math.max(replica.core().terms().before().index(), kept - 1);
     }
 
     // ---- single entries
@@ -509,7 +647,7 @@ public class PartitionLog {
     }
 
     /** Reads for a report, which may ask a replica in any state, and does without an answer. */
-    private void probe(Function<LogStore, Optional<LogEntry>> work, Consumer<Optional<LogEntry>> answer) {
+    private <T> void probe(Function<LogStore, Optional<T>> work, Consumer<Optional<T>> answer) {
         if (!replica.isRunning() || replica.isBeingReplaced() || replica.isQuarantined()) {
             answer.accept(Optional.empty());
         } else {
@@ -528,6 +666,10 @@ public class PartitionLog {
 
     private <T> void refuse(StorageException fault, Consumer<Result<T>> answer) {
         answer.accept(new Result.Refused<>(PartitionRefusals.ofReadFault(replica.name(), fault)));
-        replica.health().onReadFailed(fault);
+        if (fault instanceof DamagedBaseException damage) {
+            replica.onBaseDamaged(damage);
+        } else {
+            replica.health().onReadFailed(fault);
+        }
     }
 }

@@ -224,6 +224,7 @@ final class PartitionReads {
     /** Whether this replica may answer from its present state, without a word from another node. */
     private boolean isMet(Demand demand) {
         if (replica.mayBeGivenUp()
+                || replica.isBehindBase()
                 || history.lacksBreakAfter(demand.from().lastGeneration())
                 || history.lacksBreakAfter(demand.sessionGeneration())) {
             return false;
@@ -311,17 +312,22 @@ final class PartitionReads {
     }
 
     private Refusal whyNoReadIndex() {
-        return whyUnfit()
+        return whyUnableToCatchUp()
                 .or(() -> leaders.noQuorum(name, replica.core().membership()))
                 .orElseGet(() -> PartitionRefusals.noReadIndex(name));
     }
 
     private Optional<Refusal> whyNotReadable(ReadConsistency consistency) {
-        return consistency.needsLeader() ? partition.whyNotLeading() : whyUnfit();
+        return consistency.needsLeader() ? partition.whyNotLeading() : whyUnableToCatchUp();
     }
 
     /** Empty if the log on this node can be read, even if it lags. */
-    private Optional<Refusal> whyUnfit() {
+    Optional<Refusal> whyUnfit() {
+        return whyUnableToCatchUp()
+                .or(() -> replica.isBehindBase() ? Optional.of(PartitionRefusals.behindBase(name)) : Optional.empty());
+    }
+
+    private Optional<Refusal> whyUnableToCatchUp() {
         if (replica.isQuarantined()) {
             return Optional.of(PartitionRefusals.corruptReplica(name, replica.failure()));
         }

@@ -15,6 +15,10 @@ import io.quorate.wire.BatchHeader;
 import io.quorate.wire.InvalidBatchException;
 import java.util.List;
 import java.util.stream.Collectors;
+import io.quorate.node.text.ShellWords;
+import io.quorate.node.api.InternalTopic;
+import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.wire.CodecUnavailableException;
 
 /** Creates the refusals of partitions, with the metadata that docs/reference/errors.md promises. */
 public final class PartitionRefusals {
@@ -45,6 +49,19 @@ public final class PartitionRefusals {
                                 + partition.partition())
                 .with("topic", partition.topic())
                 .with("partition", partition.partition());
+    }
+
+    public static Refusal notCompacted(String topic) {
+        String search = "quorate read " + ShellWords.name(topic, "--key KEY --last 1");
+        String cure = InternalTopic.ALL.stream().anyMatch(internal -> internal.topic().equals(topic))
+                ? ""
+                : "; quorate topic alter " + ShellWords.name(topic, "--set cleanup.policy=compact --set compaction=on")
+                        + " compacts it, which deletes all but the last record of each key";
+        return Refusal.of(
+                        Reason.INVALID_ARGUMENT,
+                        "topic \"" + topic + "\" is not compacted, so it has no index of its keys; " + search
+                                + " searches it" + cure)
+                .with("field", "topic");
     }
 
     /** The group id in the request differs from the partition's. */
@@ -153,6 +170,19 @@ public final class PartitionRefusals {
                 .retryAfter(RECOVERING_RETRY_MILLIS);
     }
 
+    static Refusal behindBase(GroupName group) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "the replica of " + group.label() + " on this node is catching up with its compacted records;"
+                                + " try again, or ask another replica")
+                .retryAfter(NO_READ_INDEX_RETRY_MILLIS);
+    }
+
+    static Refusal noCodec(CodecUnavailableException missing) {
+        return Refusal.of(
+                Reason.REPLICA_FAILED, "this node cannot decompress a batch to search it: " + missing.getMessage());
+    }
+
     static Refusal leadershipLost(GroupName group, long generation) {
         return Refusal.of(
                         Reason.LEADERSHIP_LOST,
@@ -209,6 +239,9 @@ public final class PartitionRefusals {
                     .retryAfter(SHORTAGE_RETRY_MILLIS);
         }
         String why = String.valueOf(fault.getMessage());
+        if (fault instanceof DamagedBaseException) {
+            return corruptReplica(group, why);
+        }
         return fault instanceof CorruptLogException ? corruptReplica(group, why) : replicaFailed(group, why);
     }
 

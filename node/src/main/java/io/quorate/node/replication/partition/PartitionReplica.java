@@ -82,6 +82,7 @@ public final class PartitionReplica implements ReplicaListener {
         log.state().ifPresent(machine::restore);
         this.replica = new Replica(sharedContext, name, log, cores, machine, this);
         this.records = logs.make(replica, machine);
+        records.configure(settings);
         this.proposals = new Proposals<>(replica, this::whyOutOfService);
         ReplicaContext context = replica.context();
         this.space = context.disk().space();
@@ -104,6 +105,7 @@ public final class PartitionReplica implements ReplicaListener {
 
     public void configure(TopicSettings settings) {
         appends.configure(settings);
+        records.configure(settings);
         trimmer.setRetention(Retention.of(settings));
     }
 
@@ -322,6 +324,11 @@ public final class PartitionReplica implements ReplicaListener {
     /** See {@link PartitionReads#findBreaks}. */
     public void findBreaks(Consumer<Result<Breaks.Found>> answer) {
         reads.findBreaks(answer);
+    }
+
+    /** Empty if {@link #log} can be read now. */
+    public Optional<Refusal> whyUnreadable() {
+        return reads.whyUnfit();
     }
 
     /** See {@link PartitionReads#read}. */

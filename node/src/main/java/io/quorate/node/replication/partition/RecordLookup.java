@@ -10,16 +10,19 @@ import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.timestamps.TimestampIndex;
 import io.quorate.node.replication.timestamps.TimestampIndex.Span;
 import io.quorate.node.replication.timestamps.TimestampScan;
-import io.quorate.wire.CodecUnavailableException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import java.util.function.Function;
 
 /**
  * Finds records of a partition by their timestamps. The files have no index of these, so the
- * first search reads the log up to its match, and notes what it has seen in a {@link TimestampIndex}.
+ * first search reads the log up to its match, and notes what it has seen in a {@link TimestampIndex}. Below the floor, the
+ * manifest tells which packs to skip.
  *
  * <p>The searches take turns, one chunk at a time, so they share that work. Event loop only; the read thread scans.
  */
@@ -41,6 +44,7 @@ final class RecordLookup {
         final RecordSearch asked;
         final Consumer<Result<Optional<Match>>> answer;
         long lowWatermark;
+        Manifest manifest = Manifest.NONE;
         long nextOffset;
         long endOffset;
 
@@ -88,20 +92,48 @@ final class RecordLookup {
         search.nextOffset = search.lowWatermark;
         search.endOffset = log.endOffset();
         search.best = Optional.empty();
-        index.trim(search.lowWatermark);
-        long known = index.maxKeptMillis(search.lowWatermark, search.asked.byAppendTime());
+        search.manifest = log.manifest();
+        // Compaction may drop the records whose timestamps the index has noted.
+        long firstInLog = Math.max(search.lowWatermark, log.baseFloor());
+        index.trim(firstInLog);
+        long known = index.maxKeptMillis(firstInLog, search.asked.byAppendTime());
+        for (Pack pack : search.manifest.packs()) {
+            if (pack.baseOffset() >= search.lowWatermark && pack.undecodableBatches() == 0) {
+                known = Math.max(known, maxMillis(pack, search));
+            }
+        }
         search.wantedMillis = Math.max(0, search.asked.sinceMillis().orElse(known));
+    }
+
+    private static long maxMillis(Pack pack, Search search) {
+        return search.asked.byAppendTime() ? pack.maxAppendMillis() : pack.maxRecordMillis();
+    }
+
+    /** The first offset from the search's next one on that may have its timestamp. */
+    private long skip(Search search) {
+        for (Pack pack : log.manifest().packsAfter(search.nextOffset)) {
+            if (maxMillis(pack, search) >= search.wantedMillis) {
+                return Math.max(search.nextOffset, pack.baseOffset());
+            }
+        }
+        return index.skip(Math.max(search.nextOffset, log.baseFloor()), search.wantedMillis, search.asked.byAppendTime());
     }
 
     private void step() {
         while (!scanning && !searches.isEmpty()) {
             Search search = searches.getFirst();
-            if (search.lowWatermark != log.startOffset()) {
-                // A trim may have taken the best record so far.
+            boolean isCompactedSince = !search.manifest.name().equals(log.manifest().name());
+            if (search.lowWatermark != log.startOffset()
+                    || (isCompactedSince && search.asked.sinceMillis().isEmpty())) {
+                // A trim or a sweep may have taken the best record so far.
                 begin(search);
             }
-            search.nextOffset = index.skip(search.nextOffset, search.wantedMillis, search.asked.byAppendTime());
-            if (search.nextOffset >= search.endOffset
+            // A match may have been replaced by a record beyond the end.
+            search.endOffset = search.endOffset == 0 ? 0 : Math.max(search.endOffset, log.baseFloor());
+            search.nextOffset = skip(search);
+            if (replica.isBehindBase()) {
+                refuseAll(PartitionRefusals.behindBase(replica.name()));
+            } else if (search.nextOffset >= search.endOffset
                     || (search.best.isPresent() && search.asked.sinceMillis().isPresent())) {
                 searches.removeFirst().answer.accept(new Result.Ok<>(search.best));
             } else if (replica.isBeingReplaced()) {
@@ -115,23 +147,14 @@ final class RecordLookup {
     private boolean scan(Search search) {
         long from = search.nextOffset;
         TimestampScan scan = new TimestampScan(search.asked, search.wantedMillis, search.lowWatermark);
-        scanning = log.scan(from, step, chunk -> scanUnlessCodecIsMissing(scan, from, chunk), scanned -> {
+        Function<PartitionLog.Chunk, Result<Span>> work =
+                chunk -> new Result.Ok<>(scan.scan(chunk.batches(), from, chunk.next().offset()));
+        scanning = log.scan(from, PartitionLog.CHUNK_BYTES, step, work, scanned -> {
             scanning = false;
             scanned.ifOkOrElse(span -> onScanned(search, span, scan.match()), this::refuseAll);
             step();
         });
         return scanning;
-    }
-
-    /** Runs on the read thread, where an exception would fail the replica. */
-    private static Result<Span> scanUnlessCodecIsMissing(TimestampScan scan, long from, PartitionLog.Chunk chunk) {
-        try {
-            return new Result.Ok<>(scan.scan(chunk.batches(), from, chunk.next().offset()));
-        } catch (CodecUnavailableException missing) {
-            return new Result.Refused<>(Refusal.of(
-                    Reason.REPLICA_FAILED,
-                    "this node cannot decompress a batch to search it: " + missing.getMessage()));
-        }
     }
 
     private void onScanned(Search search, Span span, Optional<Match> match) {

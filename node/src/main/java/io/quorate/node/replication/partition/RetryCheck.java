@@ -11,13 +11,14 @@ import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
+import java.util.List;
 
 /**
  * Compares a batch with the one that has its sequences in the log. A client may give a sequence to other records after
  * a lost answer, as KafkaJS does. To call those a duplicate would acknowledge records that are not stored.
  *
  * <p>Timestamps and encoding do not count, since some clients encode each attempt anew. A trimmed original cannot be
- * compared, so its retry is believed. Event loop only; the read thread reads and decodes, one batch at a time.
+ * compared, so its retry is believed. Below the floor, the records that are left are compared. Event loop only; the read thread reads and decodes, one batch at a time.
  */
 final class RetryCheck {
     private record Retry(Payload batch, long baseOffset, int count, Consumer<Result<Boolean>> answer) {}
@@ -63,6 +64,8 @@ final class RetryCheck {
                 waiting.remove().answer().accept(new Result.Ok<>(true));
             } else if (partition.replica().isBeingReplaced()) {
                 waiting.remove().answer().accept(new Result.Refused<>(PartitionRefusals.catchingUp(partition.name())));
+            } else if (retry.baseOffset() < log.baseFloor() && partition.replica().isBehindBase()) {
+                waiting.remove().answer().accept(new Result.Refused<>(PartitionRefusals.behindBase(partition.name())));
             } else if (begin(retry)) {
                 waiting.remove();
             } else {
@@ -73,7 +76,8 @@ final class RetryCheck {
 
     private boolean begin(Retry retry) {
         long kept = Math.max(retry.baseOffset(), log.startOffset());
-        comparing = log.scanAppended(kept, step, original -> compare(retry, original), same -> {
+        boolean isPacked = kept < log.baseFloor();
+        comparing = log.scanAppended(kept, step, chunk -> compare(retry, chunk.batches(), isPacked), same -> {
             comparing = false;
             retry.answer().accept(same);
             step();
@@ -82,14 +86,18 @@ final class RetryCheck {
     }
 
     /** Runs on the read thread, where an exception would fail the replica. */
-    private static Result<Boolean> compare(Retry retry, StoredBatch original) {
+    private static Result<Boolean> compare(Retry retry, List<StoredBatch> found, boolean isPacked) {
+        if (isPacked && (found.isEmpty() || found.get(0).baseOffset() >= retry.baseOffset() + retry.count())) {
+            return new Result.Ok<>(true);
+        }
+        StoredBatch original = found.get(0);
         long skipped = retry.baseOffset() - original.baseOffset();
-        if (skipped < 0 || skipped + retry.count() > original.recordCount()) {
+        if (!isPacked && (skipped < 0 || skipped + retry.count() > original.recordCount())) {
             return new Result.Ok<>(false);
         }
         try {
             return new Result.Ok<>((skipped == 0 && original.payload().equals(retry.batch()))
-                    || haveSameRecords(cursorOf(retry.batch()), cursorOf(original.payload()), skipped));
+                    || haveSameRecords(cursorOf(retry.batch()), original.open().cursor(), retry.baseOffset()));
         } catch (InvalidBatchException malformed) {
             return new Result.Ok<>(false);
         } catch (CodecUnavailableException missing) {
@@ -103,13 +111,14 @@ final class RetryCheck {
         return RecordBatch.of(batch.array(), batch.arrayOffset(), batch.size()).cursor();
     }
 
-    private static boolean haveSameRecords(RecordCursor sent, RecordCursor stored, long skipped)
+    private static boolean haveSameRecords(RecordCursor sent, RecordCursor stored, long baseOffset)
             throws InvalidBatchException {
-        for (long i = 0; i < skipped; i++) {
-            stored.next();
-        }
-        while (sent.next()) {
-            if (!stored.next() || !sent.hasSameContent(stored)) {
+        boolean hasStored = stored.next();
+        for (long offset = baseOffset; sent.next(); offset++) {
+            while (hasStored && stored.offset() < offset) {
+                hasStored = stored.next();
+            }
+            if (hasStored && stored.offset() == offset && !sent.hasSameContent(stored)) {
                 return false;
             }
         }
