@@ -30,6 +30,7 @@ import io.quorate.cli.nodes.NodeVerb;
 import io.quorate.cli.nodes.RebalanceVerb;
 import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.Terminal.ReaderGoneException;
+import io.quorate.cli.read.GetVerb;
 import io.quorate.cli.read.ReadVerb;
 import io.quorate.cli.read.TailVerb;
 import io.quorate.cli.recover.RecoverVerb;
@@ -118,6 +119,7 @@ final class CommandTree {
         verbs.put("append", AppendVerb::new);
         verbs.put("read", ReadVerb::new);
         verbs.put("tail", TailVerb::new);
+        verbs.put("get", GetVerb::new);
         verbs.put("bench", BenchVerb::create);
         verbs.put("topic", TopicVerb::create);
         verbs.put("group", GroupVerb::create);

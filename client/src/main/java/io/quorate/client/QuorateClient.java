@@ -33,6 +33,7 @@ import io.quorate.client.internal.reader.ReadStart;
 import io.quorate.client.internal.reader.ReaderScope;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.ReadSource;
+import io.quorate.client.internal.route.TopicValues;
 import io.quorate.client.internal.session.AppendSessions;
 import io.quorate.client.security.SecurityAdmin;
 import java.time.Duration;
@@ -273,6 +274,21 @@ public final class QuorateClient implements AutoCloseable {
             reader.open(starts);
             return reader;
         });
+    }
+
+    /** As {@link #values(String, ReaderConfig)}, from the leaders. */
+    public Values values(String topic) {
+        return values(topic, ReaderConfig.fromStart());
+    }
+
+    /**
+     * Gives access to the latest values of the keys in a compacted topic.
+     *
+     * @param config only its choice of replica and freshness counts
+     * @throws QuorateException if there is no such topic, or no node can prove that its description is that fresh
+     */
+    public Values values(String topic, ReaderConfig config) {
+        return new TopicValues(cluster, describeTopic(topic, config), ReadSource.of(config), this::checkOpen);
     }
 
     /** As {@link #consumer(List, ConsumerConfig)}, for one topic. */

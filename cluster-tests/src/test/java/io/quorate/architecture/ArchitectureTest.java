@@ -57,7 +57,17 @@ class ArchitectureTest {
 
     /** The packages of a node's replication. Each uses only those before it. */
     private static final List<String> REPLICATION = List.of(
-            "base", "sweep", "group", "disk", "replica", "timestamps", "partition", "compaction", "repair", "hosting");
+            "base",
+            "sweep",
+            "group",
+            "disk",
+            "replica",
+            "timestamps",
+            "partition",
+            "keys",
+            "compaction",
+            "repair",
+            "hosting");
 
     /** The internal packages of the log store. Each uses only those before it. */
     private static final List<String> LOG_STORE = List.of("format", "write", "journal", "recovery", "log", "inspect");

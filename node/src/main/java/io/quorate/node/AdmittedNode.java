@@ -44,6 +44,7 @@ import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.replication.hosting.LeaderBalancer;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.hosting.ReplicaHost;
+import io.quorate.node.replication.keys.LatestValues;
 import io.quorate.node.replication.repair.Scrubber;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
@@ -311,7 +312,8 @@ final class AdmittedNode {
                 new ObservedRequests(loop.clock(), observer),
                 groups.api(),
                 security,
-                new CaughtUpCheck(self, loop.clock(), metadata, replicas.reports(), leaders, peers));
+                new CaughtUpCheck(self, loop.clock(), metadata, replicas.reports(), leaders, peers),
+                new LatestValues(loop, settings.maxTailBytes() / 2));
         duties = security.begin(context, metadata, questions, history, router::openInternal, seams.prng());
         sources = new Sources(
                 questions,

@@ -10,6 +10,7 @@ import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.GenerationEnd;
 import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.LatestValue;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
@@ -38,6 +39,7 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.hosting.LeaderBalancer;
 import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.keys.LatestValues;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.seam.GuardedLoop;
@@ -45,6 +47,8 @@ import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.session.SessionToken;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -87,6 +91,7 @@ final class RequestRouter implements NodeApi {
     private final GroupApi consumerGroups;
     private final Security security;
     private final CaughtUpCheck caughtUp;
+    private final LatestValues values;
     private boolean shuttingDown;
 
     RequestRouter(
@@ -102,7 +107,8 @@ final class RequestRouter implements NodeApi {
             ObservedRequests requests,
             GroupApi consumerGroups,
             Security security,
-            CaughtUpCheck caughtUp) {
+            CaughtUpCheck caughtUp,
+            LatestValues values) {
         this.loop = loop;
         this.self = self;
         this.cluster = SessionToken.clusterOf(clusterId);
@@ -117,6 +123,7 @@ final class RequestRouter implements NodeApi {
         this.consumerGroups = consumerGroups;
         this.security = security;
         this.caughtUp = caughtUp;
+        this.values = values;
     }
 
     /** From now on, requests about topics and changes of the cluster are refused. */
@@ -186,6 +193,29 @@ final class RequestRouter implements NodeApi {
                 requests.answered(findReplica(partition, SessionToken.EMPTY)),
                 answer,
                 replica -> replica.run(asked -> asked.findGenerationEnd(generation, end -> tell(answer, end))));
+    }
+
+    @Override
+    public void getValue(
+            TopicPartition partition, byte[] key, Freshness freshness, Consumer<Result<LatestValue>> answer) {
+        Runnable lookUp = () -> ask(
+                requests.answered(
+                        findCompacted(partition.topic()).flatMap(topic -> findReplica(partition, freshness.session()))),
+                answer,
+                replica -> replica.run(asked -> values.find(asked, key, freshness, value -> tell(answer, value))));
+        if (findCompacted(partition.topic()) instanceof Result.Ok) {
+            lookUp.run();
+        } else {
+            // Compaction may have been switched on a moment ago.
+            whenCurrent(lookUp);
+        }
+    }
+
+    private Result<TopicState> findCompacted(String name) {
+        return guarded(() -> findTopic(name)
+                .flatMap(topic -> topic.settings().isCompacted()
+                        ? new Result.Ok<>(topic)
+                        : new Result.Refused<>(PartitionRefusals.notCompacted(name))));
     }
 
     @Override
@@ -274,6 +304,16 @@ final class RequestRouter implements NodeApi {
     @Override
     public Result<ClusterView.TopicView> topic(String topic) {
         return guarded(() -> findTopic(topic).map(description::topic));
+    }
+
+    @Override
+    public Result<List<Integer>> partitionCounts(String topic) {
+        return guarded(() -> findTopic(topic).map(state -> {
+            List<Integer> counts = new ArrayList<>(state.earlierPartitionCounts());
+            counts.add(state.partitions().size());
+            Collections.reverse(counts);
+            return counts;
+        }));
     }
 
     private Result<TopicState> findTopic(String topic) {

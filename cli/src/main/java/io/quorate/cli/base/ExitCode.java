@@ -11,7 +11,7 @@ public final class ExitCode {
     public static final int USAGE = 2;
     /** A verb that checks something has found a problem or damage. */
     public static final int UNHEALTHY = 3;
-    /** There is no such topic, partition, group, node, file, context, user, token or rule. */
+    /** There is no such topic, partition, group, node, file, context, user, token or rule, or a key has no value. */
     public static final int NOT_FOUND = 4;
     /** Refused because of the state of things, such as a fenced writer or a data directory that is in use. */
     public static final int PRECONDITION = 5;

@@ -209,7 +209,7 @@ abstract class AbstractReadVerb extends ClientVerb {
     }
 
     /** Refuses a node without a replica of the topic: the client library would silently read from another one. */
-    private static void checkReplica(QuorateClient client, PartitionTarget where, int node) {
+    static void checkReplica(QuorateClient client, PartitionTarget where, int node) {
         TopicInfo topic = client.admin().describeTopic(where.topic());
         List<PartitionInfo> meant = topic.partitions().stream()
                 .filter(partition ->

@@ -100,7 +100,7 @@ final class RecordPrinter {
         return topic + "/" + record.partition() + "@" + record.offset();
     }
 
-    private Map<String, Object> json(ReceivedRecord record) {
+    Map<String, Object> json(ReceivedRecord record) {
         Map<String, Object> object = Json.object(
                 "topic", topic,
                 "partition", record.partition(),

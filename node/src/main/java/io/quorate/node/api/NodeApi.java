@@ -67,6 +67,16 @@ public interface NodeApi {
         answer.accept(new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node serves no partitions")));
     }
 
+    /**
+     * Finds the latest value of a key in a partition of a compacted topic. The first call reads the log above the floor.
+     *
+     * @param freshness which replicas may answer, and how recent the answer must be
+     */
+    default void getValue(
+            TopicPartition partition, byte[] key, Freshness freshness, Consumer<Result<LatestValue>> answer) {
+        answer.accept(new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node serves no partitions")));
+    }
+
     /** Permanently deletes all records below {@code offset}, and answers with the new marks. */
     void trim(TopicPartition partition, long offset, Consumer<Result<Marks>> answer);
 
@@ -110,6 +120,11 @@ public interface NodeApi {
     void changeCluster(ClusterChange change, Consumer<Result<ClusterChange.Accepted>> answer);
 
     Result<ClusterView.TopicView> topic(String topic);
+
+    /** The numbers of partitions that a topic has had, the present one first. It costs less than {@link #topic}. */
+    default Result<List<Integer>> partitionCounts(String topic) {
+        return new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node does not know the topics yet"));
+    }
 
     /**
      * Waits until this node can tell whether the partition exists. Call it before a request, because the partition may

@@ -210,7 +210,8 @@ public final class ConfigKeys {
             NodeSettings.DEFAULT_MAX_TAIL_BYTES,
             "Memory for the newest applied records of all partitions together. Idle partitions give up"
                     + " theirs first. Those without a recent reader or a lagging follower share a sixteenth of it, or"
-                    + " 4MiB if that is more. `raft.tail_bytes` limits each partition." + GROWS);
+                    + " 4MiB if that is more. `raft.tail_bytes` limits each partition. Look-ups of keys may take half as"
+                    + " much again for their indexes." + GROWS);
 
     static final ConfigKey<Long> MAX_UNREAD_BYTES = withDefault(
             "limits.max_unread_bytes",

@@ -42,7 +42,8 @@ final class KeyedTopic {
         RecordBatchBuilder batch = RecordBatchBuilder.version2(0, BatchCompressor.NONE);
         for (String record : records) {
             String[] parts = record.split("=", 2);
-            batch.append(timestampMillis, parts[0].getBytes(UTF_8), parts.length == 1 ? null : parts[1].getBytes(UTF_8));
+            batch.append(
+                    timestampMillis, parts[0].getBytes(UTF_8), parts.length == 1 ? null : parts[1].getBytes(UTF_8));
         }
         return Payload.wrap(batch.build(producerId, 0, sequence));
     }

@@ -118,7 +118,8 @@ class ReadsBelowFloorTest {
             topic.write("last=" + round);
             topic.awaitSwept();
         }
-        topic.files.await("short logs", () -> cluster.running().stream().allMatch(node -> topic.files.segments(node) == 1));
+        topic.files.await(
+                "short logs", () -> cluster.running().stream().allMatch(node -> topic.files.segments(node) == 1));
     }
 
     private void restartAll() {
@@ -166,7 +167,9 @@ class ReadsBelowFloorTest {
         topic.write("b=2");
         pushOutOfTheLog();
 
-        assertEquals(Map.of("a", "1", "b", "2", "c", "1", "last", "3"), tableOf(finish(whole).records()));
+        assertEquals(
+                Map.of("a", "1", "b", "2", "c", "1", "last", "3"),
+                tableOf(finish(whole).records()));
         assertEquals(
                 List.of(new Stored(0, "a=1"), new Stored(2, "c=1")),
                 finish(bounded).records());
@@ -317,7 +320,8 @@ class ReadsBelowFloorTest {
         topic.write("a=1");
         topic.write("b=1");
         cluster.run(100);
-        List<SimulatedDisk> backup = cluster.all().stream().map(VirtualNode::snapshot).toList();
+        List<SimulatedDisk> backup =
+                cluster.all().stream().map(VirtualNode::snapshot).toList();
         Append lost = topic.write("lost=1");
         cluster.running().forEach(VirtualNode::kill);
         for (VirtualNode node : cluster.all()) {

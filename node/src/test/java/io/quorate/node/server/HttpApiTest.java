@@ -15,7 +15,9 @@ import io.quorate.node.server.HttpUser.Answer;
 import io.quorate.node.testing.Await;
 import io.quorate.node.testing.FreePorts;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.Socket;
+import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -313,6 +315,35 @@ class HttpApiTest {
         assertEquals(200, http.post(group + "/leave", "{'memberId':'gone'}").status());
         assertEquals(200, http.ask("DELETE", group, "").status());
         assertEquals("404 UNKNOWN_GROUP", http.get(group).refusal());
+    }
+
+    @Test
+    @DisplayName("finds the value of a key of any bytes, and takes no key for another")
+    void valuesOfKeys() throws Exception {
+        String topic = "/v1/topics/table";
+        http.post(
+                "/v1/topics",
+                "{'topic':'table','partitions':3,'settings':{'cleanup.policy':'compact','compaction':'on'}}");
+        List<String> keys = List.of("a", "a/", "a/b", "..", "100%2F", "Zürich + ;?#", "\uFFFD");
+        for (String key : keys) {
+            http.post(topic + "/records", "{'records':[{'key':'" + key + "','value':'of " + key + "'}]}");
+        }
+        http.post(topic + "/records", "{'records':[{'keyBase64':'AP8=','value':'bytes'},{'key':'','value':'empty'}]}");
+
+        for (String key : keys) {
+            String encoded = URLEncoder.encode(key, UTF_8).replace("+", "%20").replace(".", "%2E");
+            assertEquals("of " + key, http.get(topic + "/keys/" + encoded).at("record.value"));
+        }
+        assertEquals("bytes", http.get(topic + "/keys?keyBase64=AP8").at("record.value"));
+        assertEquals("empty", http.get(topic + "/keys?key=").at("record.value"));
+        Answer absent = http.get(topic + "/keys/absent?partition=2&consistency=local");
+        assertEquals(List.of(200, "2"), List.of(absent.status(), absent.at("partition")));
+        assertFalse(absent.body().contains("record"), absent::body);
+        for (String wrong : List.of("/keys", "/keys/%FF", "/keys/a?key=b", "/keys/a?groupId=1")) {
+            assertEquals("400 INVALID_ARGUMENT", http.get(topic + wrong).refusal(), wrong);
+        }
+        URI withSlash = URI.create("http://127.0.0.1:" + server.httpPort().orElseThrow() + topic + "/keys/a/");
+        assertEquals(404, ((HttpURLConnection) withSlash.toURL().openConnection()).getResponseCode());
     }
 
     @Test

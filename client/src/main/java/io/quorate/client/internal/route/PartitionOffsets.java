@@ -76,7 +76,7 @@ public final class PartitionOffsets {
     }
 
     /** Tells the session the watermarks of an answer. */
-    private static <R> UnaryOperator<PartitionRequest.Answered<R>> noted(
+    static <R> UnaryOperator<PartitionRequest.Answered<R>> noted(
             Cluster cluster, ToLongFunction<R> low, ToLongFunction<R> high, ToLongFunction<R> generation) {
         return answer -> {
             cluster.session()

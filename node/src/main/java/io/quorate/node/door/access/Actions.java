@@ -123,6 +123,10 @@ public final class Actions {
         return read(topic).named("Search");
     }
 
+    public static Action getValue(String topic) {
+        return needs("GetValue", topic(READ, topic)).charged(Charge.READ);
+    }
+
     public static Action getTail(String topic) {
         return needs("GetTail", topic(DESCRIBE, topic));
     }

@@ -12,7 +12,7 @@ public enum Charge {
     /** A single append, which is refused while the user has no bytes left to write. */
     APPEND,
 
-    /** A stream with one read, which is refused while the user has a long debt of bytes. */
+    /** A stream with one read, or the look-up of a key, which is refused while the user has a long debt of bytes. */
     READ,
 
     /** A stream of reads. Each read is slowed by itself. */

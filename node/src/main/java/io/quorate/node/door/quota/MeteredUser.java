@@ -95,6 +95,11 @@ final class MeteredUser implements Tenant {
     }
 
     @Override
+    public void onRead(long bytes) {
+        reads.take(bytes);
+    }
+
+    @Override
     public long readPauseMillis() {
         return reads.pauseMillis();
     }

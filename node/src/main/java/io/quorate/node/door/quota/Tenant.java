@@ -31,6 +31,9 @@ public interface Tenant {
         return new ReadMeter() {};
     }
 
+    /** Charges the bytes of an answer that has been read already. */
+    default void onRead(long bytes) {}
+
     /** The time until the quota lets reads go on; 0 if it does now. */
     default long readPauseMillis() {
         return 0;

@@ -122,7 +122,8 @@ record Route(
     Optional<List<Map.Entry<String, String>>> match(String requestPath) {
         String[] expected = path.split("/", 0);
         String[] actual = requestPath.split("/", 0);
-        if (expected.length != actual.length) {
+        // A key may end with a slash, so to drop it would name another key.
+        if (expected.length != actual.length || (path.endsWith("{key}") && requestPath.endsWith("/"))) {
             return Optional.empty();
         }
         List<Map.Entry<String, String>> values = new ArrayList<>();

@@ -61,6 +61,13 @@ final class Routes {
                         PARTITION + "/offset",
                         LogServiceGrpc.getFindOffsetMethod(),
                         "Find the offset of a time"),
+                Route.of(
+                        "GET",
+                        TOPIC + "/keys/{key}",
+                        LogServiceGrpc.getGetValueMethod(),
+                        "Get the latest value of a key"),
+                Route.of("GET", TOPIC + "/keys", LogServiceGrpc.getGetValueMethod(), "The same, for a key of any bytes")
+                        .as("GetValueByQuery", Kind.UNARY),
                 Route.of("POST", PARTITION + "/trim", LogServiceGrpc.getTrimMethod(), "Delete the oldest records"),
                 Route.of("GET", TOPIC + "/search", SearchServiceGrpc.getSearchMethod(), "Find records, page by page"));
     }

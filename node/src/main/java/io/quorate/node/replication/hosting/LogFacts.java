@@ -3,12 +3,12 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.SegmentInfo;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.OptionalLong;
-import io.quorate.node.replication.base.Manifest;
 
 /**
  * The extent of a running replica's log, at one moment. The offsets are those after the last record.
@@ -38,7 +38,9 @@ public record LogFacts(
         return new LogFacts(
                 core.term(),
                 core.leader().map(MemberId::node).map(NodeId::value).orElse(0),
-                Math.max(replica.lowWatermark(), firstOffset > replica.base().floor() ? firstOffset : base.startOffset()),
+                Math.max(
+                        replica.lowWatermark(),
+                        firstOffset > replica.base().floor() ? firstOffset : base.startOffset()),
                 committed,
                 core.offsetAt(core.durableIndex() + 1).orElse(committed),
                 core.nextOffset(),

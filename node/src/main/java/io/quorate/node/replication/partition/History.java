@@ -4,13 +4,13 @@ package io.quorate.node.replication.partition;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.GenerationEnd;
 import io.quorate.node.api.Result;
-import io.quorate.node.replication.replica.Replica;
-import io.quorate.raft.log.TermStarts;
-import java.util.OptionalLong;
-import java.util.function.Consumer;
 import io.quorate.node.replication.base.Manifest.Break;
 import io.quorate.node.replication.partition.PartitionLog.End;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.raft.log.TermStarts;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /**
  * Tells whether the applied log has the records that a reader has seen. The reader names its next offset, and the
@@ -109,8 +109,9 @@ final class History {
     private void findEnd(long generation, Consumer<Result<End>> answer) {
         log.findEnd(
                 generation,
-                found -> answer.accept(found.map(end ->
-                        end.isTrimmed() && generation > 0 && log.hasPackedRecords() ? endInBase(generation, end) : end)));
+                found -> answer.accept(found.map(end -> end.isTrimmed() && generation > 0 && log.hasPackedRecords()
+                        ? endInBase(generation, end)
+                        : end)));
     }
 
     /**
@@ -124,8 +125,10 @@ final class History {
         if (next.filter(History::isStandIn).isPresent()) {
             return new End(next.get().place().generation(), trimmed.offset(), true);
         }
-        long last = Math.min(trimmed.generation(), next.map(Break::generationBefore).orElse(Long.MAX_VALUE));
-        long offset = Math.min(log.baseFloor(), next.map(each -> each.place().offset()).orElse(Long.MAX_VALUE));
+        long last =
+                Math.min(trimmed.generation(), next.map(Break::generationBefore).orElse(Long.MAX_VALUE));
+        long offset = Math.min(
+                log.baseFloor(), next.map(each -> each.place().offset()).orElse(Long.MAX_VALUE));
         return Breaks.lieBetween(generation, last) ? trimmed : new End(Math.min(generation, last), offset, false);
     }
 

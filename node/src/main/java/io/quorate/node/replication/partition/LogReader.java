@@ -12,6 +12,7 @@ import io.quorate.node.api.StoredBatch;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.partition.PartitionLog.Chunk;
 import io.quorate.node.replication.partition.PartitionLog.Place;
+import io.quorate.node.replication.partition.PartitionLog.Sweep;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import java.util.List;
@@ -22,7 +23,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import io.quorate.node.replication.partition.PartitionLog.Sweep;
 
 /**
  * One read of a partition. It delivers applied batches to its sink as fast as the sink takes them. Event loop only.
@@ -290,7 +290,8 @@ final class LogReader implements ReadSession {
         long reached = Math.min(next.offset(), endOffset);
         if (reached > from) {
             List<StoredBatch> batches = count == all.size() ? all : List.copyOf(all.subList(0, count));
-            boolean endsInHole = count < all.size() && (count == 0 || all.get(count - 1).nextOffset() < reached);
+            boolean endsInHole =
+                    count < all.size() && (count == 0 || all.get(count - 1).nextOffset() < reached);
             // The log reaches this far in the generation of the next record, on whichever side of a break that is.
             long generation = endsInHole ? all.get(count).generation() : 0;
             Sweep sweep = chunk.sweep();

@@ -7,6 +7,11 @@ import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Manifest.Break;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
@@ -16,6 +21,7 @@ import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.TermStarts;
+import io.quorate.wire.CodecUnavailableException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,12 +34,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import io.quorate.node.replication.base.Base;
-import io.quorate.node.replication.base.Manifest;
-import io.quorate.node.replication.base.Manifest.Break;
-import io.quorate.node.replication.base.DamagedBaseException;
-import io.quorate.node.api.TopicSettings;
-import io.quorate.wire.CodecUnavailableException;
 
 /**
  * Knows where the records of a partition lie: recent ones in the memory of the Raft core, older ones in segments, and those
@@ -149,7 +149,9 @@ public class PartitionLog {
      * the trim yet. For what the disk must keep, see {@link Replica#keepFromOffset}.
      */
     public long startOffset() {
-        return Math.max(machine.lowWatermark(), heldFromOffset > baseFloor() ? heldFromOffset : manifest().startOffset());
+        return Math.max(
+                machine.lowWatermark(),
+                heldFromOffset > baseFloor() ? heldFromOffset : manifest().startOffset());
     }
 
     /** Readers end here. For the offset of the next append, see {@link PartitionStateMachine#nextOffset}. */
@@ -269,7 +271,8 @@ public class PartitionLog {
      * Like {@link #scan}, for the one batch that was appended with this offset, whatever readers get of it. Below the
      * floor, the chunk has what is left of that batch, or else a later one.
      */
-    <T> boolean scanAppended(long offset, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
+    <T> boolean scanAppended(
+            long offset, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
         Supplier<Supplier<Chunk>> reading = () -> start(new Place(offset), 0, appended -> appended);
         return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
     }
@@ -437,7 +440,9 @@ public class PartitionLog {
                     }
                     long index = store.indexOfTimestamp(appendTimeMillis, latest, applied);
                     // An entry without records has the offset of the next one.
-                    return index > applied ? end : Math.max(floor, entry(store, index).baseOffset());
+                    return index > applied
+                            ? end
+                            : Math.max(floor, entry(store, index).baseOffset());
                 },
                 found -> answer.accept(found.map(offset -> Math.max(offset, startOffset()))));
     }
@@ -462,7 +467,8 @@ public class PartitionLog {
             probe(
                     store -> offset < store.firstOffset()
                             ? Optional.empty()
-                            : Optional.of(entry(store, store.indexOfOffset(offset)).timestampMillis()),
+                            : Optional.of(
+                                    entry(store, store.indexOfOffset(offset)).timestampMillis()),
                     tell);
         }
     }
@@ -543,7 +549,8 @@ public class PartitionLog {
         List<Break> packed = packedBreaks().stream()
                 .filter(each -> each.place().generation() <= trimmedTerm)
                 .toList();
-        long lastPacked = packed.isEmpty() ? 0 : packed.get(packed.size() - 1).place().generation();
+        long lastPacked =
+                packed.isEmpty() ? 0 : packed.get(packed.size() - 1).place().generation();
         if (Breaks.lieBetween(lastPacked, trimmedTerm)) {
             starts.put(trimmed + 1, trimmedTerm);
         }

@@ -5,20 +5,20 @@ import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Budget;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.text.ShellWords;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.BatchHeader;
+import io.quorate.wire.CodecUnavailableException;
 import io.quorate.wire.InvalidBatchException;
 import java.util.List;
 import java.util.stream.Collectors;
-import io.quorate.node.text.ShellWords;
-import io.quorate.node.api.InternalTopic;
-import io.quorate.node.replication.base.DamagedBaseException;
-import io.quorate.wire.CodecUnavailableException;
 
 /** Creates the refusals of partitions, with the metadata that docs/reference/errors.md promises. */
 public final class PartitionRefusals {
@@ -53,7 +53,8 @@ public final class PartitionRefusals {
 
     public static Refusal notCompacted(String topic) {
         String search = "quorate read " + ShellWords.name(topic, "--key KEY --last 1");
-        String cure = InternalTopic.ALL.stream().anyMatch(internal -> internal.topic().equals(topic))
+        String cure = InternalTopic.ALL.stream()
+                        .anyMatch(internal -> internal.topic().equals(topic))
                 ? ""
                 : "; quorate topic alter " + ShellWords.name(topic, "--set cleanup.policy=compact --set compaction=on")
                         + " compacts it, which deletes all but the last record of each key";

@@ -6,6 +6,8 @@ import io.quorate.node.api.RecordSearch.Match;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.timestamps.TimestampIndex;
 import io.quorate.node.replication.timestamps.TimestampIndex.Span;
@@ -15,8 +17,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import io.quorate.node.replication.base.Manifest;
-import io.quorate.node.replication.base.Pack;
 import java.util.function.Function;
 
 /**
@@ -116,13 +116,15 @@ final class RecordLookup {
                 return Math.max(search.nextOffset, pack.baseOffset());
             }
         }
-        return index.skip(Math.max(search.nextOffset, log.baseFloor()), search.wantedMillis, search.asked.byAppendTime());
+        return index.skip(
+                Math.max(search.nextOffset, log.baseFloor()), search.wantedMillis, search.asked.byAppendTime());
     }
 
     private void step() {
         while (!scanning && !searches.isEmpty()) {
             Search search = searches.getFirst();
-            boolean isCompactedSince = !search.manifest.name().equals(log.manifest().name());
+            boolean isCompactedSince =
+                    !search.manifest.name().equals(log.manifest().name());
             if (search.lowWatermark != log.startOffset()
                     || (isCompactedSince && search.asked.sinceMillis().isEmpty())) {
                 // A trim or a sweep may have taken the best record so far.
@@ -147,8 +149,8 @@ final class RecordLookup {
     private boolean scan(Search search) {
         long from = search.nextOffset;
         TimestampScan scan = new TimestampScan(search.asked, search.wantedMillis, search.lowWatermark);
-        Function<PartitionLog.Chunk, Result<Span>> work =
-                chunk -> new Result.Ok<>(scan.scan(chunk.batches(), from, chunk.next().offset()));
+        Function<PartitionLog.Chunk, Result<Span>> work = chunk ->
+                new Result.Ok<>(scan.scan(chunk.batches(), from, chunk.next().offset()));
         scanning = log.scan(from, PartitionLog.CHUNK_BYTES, step, work, scanned -> {
             scanning = false;
             scanned.ifOkOrElse(span -> onScanned(search, span, scan.match()), this::refuseAll);

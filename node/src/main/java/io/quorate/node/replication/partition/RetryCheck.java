@@ -10,8 +10,8 @@ import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
 import java.util.ArrayDeque;
-import java.util.function.Consumer;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Compares a batch with the one that has its sequences in the log. A client may give a sequence to other records after
@@ -64,7 +64,8 @@ final class RetryCheck {
                 waiting.remove().answer().accept(new Result.Ok<>(true));
             } else if (partition.replica().isBeingReplaced()) {
                 waiting.remove().answer().accept(new Result.Refused<>(PartitionRefusals.catchingUp(partition.name())));
-            } else if (retry.baseOffset() < log.baseFloor() && partition.replica().isBehindBase()) {
+            } else if (retry.baseOffset() < log.baseFloor()
+                    && partition.replica().isBehindBase()) {
                 waiting.remove().answer().accept(new Result.Refused<>(PartitionRefusals.behindBase(partition.name())));
             } else if (begin(retry)) {
                 waiting.remove();

@@ -165,6 +165,19 @@ class HttpsTest {
     }
 
     @Test
+    @DisplayName("give the value of a key only to a user who may read, and charge it to the quota")
+    void value() throws Exception {
+        admin.send("PATCH", "/v1/topics/demo", "{'settings': {'cleanup.policy': 'compact', 'compaction': 'on'}}");
+        admin.post("/v1/topics/demo/records", "{'records': [{'key': 'k', 'value': '" + "x".repeat(100_000) + "'}]}");
+        Visitor ida = newUser("ida", "read");
+        admin.post("/v1/quotas", "{'principal': 'ida', 'readBytesPerSecond': 100}");
+
+        assertEquals(403, newUser("eve", "write").get("/v1/topics/demo/keys/k").statusCode());
+        assertEquals(200, ida.get("/v1/topics/demo/keys/k").statusCode());
+        assertEquals(429, ida.get("/v1/topics/demo/keys/k").statusCode());
+    }
+
+    @Test
     @DisplayName("count each HTTP client as a connection, and end a stream with the reason when its user is disabled")
     void stream() throws Exception {
         Visitor cat = newUser("cat", "read");

@@ -62,6 +62,7 @@ final class MethodRules {
                 rule(LogServiceGrpc.getAppendMethod(), request -> Actions.append(request.getTopic())),
                 rule(LogServiceGrpc.getReadMethod(), request -> Actions.read(request.getTopic())),
                 rule(SearchServiceGrpc.getSearchMethod(), request -> Actions.search(request.getTopic())),
+                rule(LogServiceGrpc.getGetValueMethod(), request -> Actions.getValue(request.getTopic())),
                 rule(LogServiceGrpc.getGetTailMethod(), request -> Actions.getTail(request.getTopic())),
                 rule(LogServiceGrpc.getFindOffsetMethod(), request -> Actions.findOffset(request.getTopic())),
                 rule(LogServiceGrpc.getTrimMethod(), request -> Actions.trim(request.getTopic())),

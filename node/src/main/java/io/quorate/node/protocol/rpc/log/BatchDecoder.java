@@ -159,12 +159,17 @@ final class BatchDecoder {
             record.setKey(UnsafeByteOperations.unsafeWrap(cursor.key()));
         }
         for (RecordHeader header : cursor.headers()) {
-            record.addHeaders(PlainHeader.newBuilder()
-                    .setName(header.name())
-                    .setValue(UnsafeByteOperations.unsafeWrap(header.value()))
-                    .setNoValue(!header.hasValue()));
+            record.addHeaders(headerOf(header));
         }
         return record.build();
+    }
+
+    static PlainHeader headerOf(RecordHeader header) {
+        return PlainHeader.newBuilder()
+                .setName(header.name())
+                .setValue(UnsafeByteOperations.unsafeWrap(header.value()))
+                .setNoValue(!header.hasValue())
+                .build();
     }
 
     /** A response that is being filled. */

@@ -39,6 +39,8 @@ import io.quorate.v1.FindOffsetRequest;
 import io.quorate.v1.FindOffsetResponse;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.GetTailResponse;
+import io.quorate.v1.GetValueRequest;
+import io.quorate.v1.GetValueResponse;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.MultiAppendRequest;
 import io.quorate.v1.MultiAppendResponse;
@@ -226,6 +228,15 @@ public final class LogGrpcService implements BindableService {
                                 appendTimeMillis,
                                 freshness,
                                 result -> Answers.send(client, result, found -> offsetOf(found, session))));
+            } catch (InvalidRequestException invalid) {
+                client.onError(ErrorMapping.toStatus(invalid.refusal()));
+            }
+        }
+
+        @Override
+        public void getValue(GetValueRequest request, StreamObserver<GetValueResponse> client) {
+            try {
+                new ValueCall(context, request, client).start();
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));
             }

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.client.LogRecord;
+import io.quorate.client.Producer;
+import io.quorate.client.ProducerConfig;
+import io.quorate.client.QuorateClient;
+import io.quorate.node.server.QuorateServer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@DisplayName("quorate get")
+@Timeout(120)
+class GetVerbTest {
+    @TempDir
+    static Path directory;
+
+    private static QuorateServer server;
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        server = OneNode.start(directory);
+        run("topic create prices --compact --partitions 3");
+        run("topic create plain");
+        cli().withInput("tea:1\nhex:2\ntea:3\n").run("append", "prices", "-k", ":");
+        try (QuorateClient client = QuorateClient.connect("quorate://" + server.clientAddress());
+                Producer producer = client.producer("prices", ProducerConfig.DEFAULT)) {
+            producer.send(LogRecord.of(new byte[] {0, -1}, "binary".getBytes(UTF_8)));
+            producer.send(LogRecord.tombstone("hex".getBytes(UTF_8)));
+        }
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    private static CliUnderTest cli() {
+        return new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", server.clientAddress()));
+    }
+
+    private static Ran run(String command) {
+        return cli().run(command.split(" ", -1));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "get prices tea, 3",
+        "get prices tea --replica any, 3",
+        "get prices tea --freshness local, 3",
+        "get prices tea --max-staleness 5s, 3",
+        "get prices 00ff --key-format hex, binary",
+        "get prices base64:AP8= --key-format base64, binary"
+    })
+    @DisplayName("prints the latest value:")
+    void prints(String command, String value) {
+        Ran ran = run(command);
+
+        assertEquals(List.of(0, value + "\n"), List.of(ran.exitCode(), ran.out()), ran::err);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "get prices hex, 4, has no value in prices/",
+        "get prices hex:00ff, 4, --key-format hex",
+        "get prices/3 tea, 4, UNKNOWN_PARTITION",
+        "get prices 0g --key-format hex, 2, is not hex",
+        "get plain tea, 2, quorate read plain --key KEY --last 1"
+    })
+    @DisplayName("prints nothing, and says why:")
+    void refuses(String command, int exitCode, String why) {
+        Ran ran = run(command);
+
+        assertEquals(List.of(exitCode, ""), List.of(ran.exitCode(), ran.out()), ran::err);
+        assertTrue(ran.err().contains(why), ran::err);
+    }
+
+    @Test
+    @DisplayName("gives the place for a conditional append in JSON, also for a key without a value")
+    void compareAndSet() {
+        JsonObject none =
+                JsonParser.parseString(run("get prices lock -o json").out()).getAsJsonObject();
+        String[] append = {
+            "append",
+            "prices/" + none.get("partition"),
+            "-k",
+            ":",
+            "--expect-offset",
+            none.get("nextOffset").toString()
+        };
+
+        assertTrue(none.get("value").isJsonNull());
+        assertEquals(0, cli().withInput("lock:mine\n").run(append).exitCode());
+        assertEquals(5, cli().withInput("lock:yours\n").run(append).exitCode());
+        assertEquals("mine\n", run("get prices lock").out());
+    }
+}

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.route;
+
+import com.google.protobuf.ByteString;
+import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.LogRecord;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ReceivedRecord;
+import io.quorate.client.Values;
+import io.quorate.v1.GetValueRequest;
+import io.quorate.v1.GetValueResponse;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.ReadRecord;
+import io.quorate.wire.Partitioner;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Asks the partitions of a topic for the values of keys. It chooses a key's partition itself, so that the request goes
+ * straight to a replica. Each answer tells whether the topic has grown. Any thread.
+ */
+public final class TopicValues implements Values {
+    private record Answer(
+            Optional<ReceivedRecord> record,
+            int partition,
+            long nextOffset,
+            List<Integer> earlierPartitions,
+            Optional<Duration> staleness)
+            implements Latest {}
+
+    private final Cluster cluster;
+    private final TopicInfo topic;
+    private final ReadSource source;
+    private final Runnable checkOpen;
+    private final AtomicInteger partitions;
+
+    /** @param checkOpen throws if the client has been closed */
+    public TopicValues(Cluster cluster, TopicInfo topic, ReadSource source, Runnable checkOpen) {
+        this.cluster = cluster;
+        this.topic = topic;
+        this.source = source;
+        this.checkOpen = checkOpen;
+        this.partitions = new AtomicInteger(topic.partitions().size());
+    }
+
+    @Override
+    public Latest get(byte[] key) {
+        return cluster.loop().await(getAsync(key));
+    }
+
+    @Override
+    public Latest get(int partition, byte[] key) {
+        return cluster.loop().await(getAsync(partition, key));
+    }
+
+    @Override
+    public CompletableFuture<Latest> getAsync(byte[] key) {
+        checkOpen.run();
+        return askByKey(key.clone());
+    }
+
+    @Override
+    public CompletableFuture<Latest> getAsync(int partition, byte[] key) {
+        checkOpen.run();
+        return ask(partition, ByteString.copyFrom(key));
+    }
+
+    private CompletableFuture<Latest> askByKey(byte[] key) {
+        return ask(Partitioner.partition(key, partitions.get()), ByteString.copyFrom(key))
+                .thenCompose(value -> value.partition() == Partitioner.partition(key, partitions.get())
+                        ? CompletableFuture.completedFuture(value)
+                        : askByKey(key));
+    }
+
+    private CompletableFuture<Latest> ask(int partition, ByteString key) {
+        PartitionRequest.Maker<GetValueRequest> maker = (groupId, level) -> {
+            GetValueRequest.Builder request = GetValueRequest.newBuilder()
+                    .setTopic(topic.name())
+                    .setKey(key)
+                    .setPartition(partition)
+                    .setGroupId(groupId);
+            level.fill(cluster, groupId, request::setConsistency, request::setSessionToken, request::setMaxStalenessMs);
+            return request.build();
+        };
+        return PartitionRequest.ask(cluster, topic.name(), partition, source, LogServiceGrpc.getGetValueMethod(), maker)
+                .thenApply(PartitionOffsets.noted(
+                        cluster,
+                        GetValueResponse::getLowWatermark,
+                        GetValueResponse::getHighWatermark,
+                        GetValueResponse::getLastGeneration))
+                .thenApply(answer -> take(answer.response()));
+    }
+
+    private Latest take(GetValueResponse response) {
+        int partition = response.getPartition();
+        if (partition < topic.partitions().size()
+                && topic.partitions().get(partition).groupId() != response.getGroupId()) {
+            // The new topic may have fewer partitions, so the key may have been looked for in the wrong one.
+            throw new QuorateException(
+                    "TOPIC_RECREATED",
+                    "topic '" + topic.name() + "' was deleted and created again; ask the client for its values anew",
+                    false,
+                    QuorateException.Outcome.NOT_APPLIED,
+                    null);
+        }
+        partitions.accumulateAndGet(response.getPartitionCount(), Math::max);
+        return new Answer(
+                response.hasRecord() ? Optional.of(recordOf(partition, response.getRecord())) : Optional.empty(),
+                partition,
+                response.getNextOffset(),
+                List.copyOf(response.getEarlierPartitionsList()),
+                response.hasStalenessMs()
+                        ? Optional.of(Duration.ofMillis(response.getStalenessMs()))
+                        : Optional.empty());
+    }
+
+    private static ReceivedRecord recordOf(int partition, ReadRecord record) {
+        return new ReceivedRecord(
+                partition,
+                record.getOffset(),
+                record.getGeneration(),
+                record.getTimestampMs(),
+                Optional.of(record.getKey().toByteArray()),
+                record.getValue().toByteArray(),
+                record.getHeadersList().stream()
+                        .map(header -> header.getNoValue()
+                                ? LogRecord.Header.withoutValue(header.getName())
+                                : new LogRecord.Header(
+                                        header.getName(), header.getValue().toByteArray()))
+                        .toList(),
+                true,
+                record.getAppendTimeMs());
+    }
+}
