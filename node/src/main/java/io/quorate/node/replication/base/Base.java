@@ -12,6 +12,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.ArrayList;
+import io.quorate.logstore.LogInspection;
 
 /**
  * The records of a partition below the start of its Raft log: a manifest, and the packs that it names. Every read
@@ -19,6 +21,8 @@ import java.util.TreeSet;
  * thread.
  */
 public record Base(Shelf shelf, Manifest manifest) {
+    static final int PIECE_BYTES = 1 << 20;
+
     private static final String SNAPSHOT_MAGIC = "QRTBSNP\n";
 
     /** The names of the manifests on a shelf. */
@@ -69,9 +73,24 @@ public record Base(Shelf shelf, Manifest manifest) {
     /** Deletes all that is not a part of this base. That includes the files of a step or a copy that is under way. */
     public void deleteOthers() {
         Set<String> others = new TreeSet<>(shelf.list());
-        others.remove(manifest.file().name());
-        manifest.files().forEach(file -> others.remove(file.name()));
+        manifest.allFiles().forEach(file -> others.remove(file.name()));
         shelf.delete(List.copyOf(others));
+    }
+
+    /** Reads every byte, and returns the first damage of each file. */
+    public List<DamagedBaseException> findDamage(LogInspection.Progress progress) {
+        List<DamagedBaseException> found = new ArrayList<>();
+        for (BaseFile file : manifest.allFiles()) {
+            try {
+                for (long position = 0; position < file.bytes(); ) {
+                    progress.at(shelf.pathOf(file.name()), position, file.bytes());
+                    position += FileCopy.readPiece(shelf, file, position, PIECE_BYTES).size();
+                }
+            } catch (DamagedBaseException damage) {
+                found.add(damage);
+            }
+        }
+        return found;
     }
 
     // ---- records

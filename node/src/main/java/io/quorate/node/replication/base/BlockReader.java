@@ -23,13 +23,29 @@ final class BlockReader implements AutoCloseable {
     /** The content of a whole file, with the zeros that fill its last block. */
     static Payload contentOf(Shelf shelf, String name) {
         try (BlockReader file = new BlockReader(shelf, name)) {
-            long blocks = Math.max(1, (file.download.size() + Blocks.BYTES - 1) / Blocks.BYTES);
+            long blocks = Math.max(1, (file.fileBytes() + Blocks.BYTES - 1) / Blocks.BYTES);
             return file.content(0, Math.toIntExact(blocks * Blocks.CONTENT_BYTES), 0);
         }
     }
 
-    /** Whole blocks, with their CRCs. */
-    byte[] blocks(long position, int length) {
+    long fileBytes() {
+        return download.size();
+    }
+
+    /** Whole blocks with their CRCs, and fewer if one is damaged. It fails only if that is the first. */
+    byte[] intactBlocks(long position, int length) {
+        try {
+            return blocks(position, length);
+        } catch (DamagedBaseException damage) {
+            if (length == Blocks.BYTES) {
+                throw damage;
+            }
+            // The disk does not say which block it cannot read.
+            return intactBlocks(position, length / Blocks.BYTES / 2 * Blocks.BYTES);
+        }
+    }
+
+    private byte[] blocks(long position, int length) {
         byte[] blocks = new byte[length];
         download.read(ByteBuffer.wrap(blocks), position);
         int intact = Blocks.intactBytes(name, position, Payload.wrap(blocks));

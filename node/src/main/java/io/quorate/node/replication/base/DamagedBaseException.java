@@ -10,10 +10,17 @@ public final class DamagedBaseException extends StorageException {
     private static final long serialVersionUID = 1L;
 
     private final long position;
+    private final String found;
 
     public DamagedBaseException(Path file, long position, String found, @Nullable Throwable cause) {
         super(file, "CORRUPT at position " + position + ": " + found, cause);
         this.position = position;
+        this.found = found;
+    }
+
+    /** The description of the damage, without file and position. */
+    public String found() {
+        return found;
     }
 
     /** The name on the shelf. */

@@ -46,12 +46,20 @@ public record DirectoryShelf(Disk disk, Path directory) implements Shelf {
     public Download open(String name) {
         Path path = pathOf(name);
         try {
-            if (!disk.exists(path)) {
-                throw new DamagedBaseException(path, 0, "the file is missing", null);
-            }
             return new Reading(disk.open(path), path);
         } catch (IOException e) {
-            throw StorageException.of(path, "cannot open the file", e);
+            // Asked only now, because another thread may just have deleted the file.
+            throw isMissing(path)
+                    ? new DamagedBaseException(path, 0, "the file is missing", null)
+                    : StorageException.of(path, "cannot open the file", e);
+        }
+    }
+
+    private boolean isMissing(Path path) {
+        try {
+            return !disk.exists(path);
+        } catch (IOException e) {
+            throw StorageException.of(path, "cannot look for the file", e);
         }
     }
 

@@ -6,21 +6,23 @@ import java.nio.ByteBuffer;
 
 /** Copies a file of a base in pieces. Both ends verify each piece, so damage does not spread. One thread at a time. */
 public final class FileCopy implements AutoCloseable {
+    private final Shelf shelf;
     private final BaseFile file;
     private final Shelf.Upload upload;
     private long position;
 
     /** Starts a copy, which replaces a file of the same name when it is done. */
     public FileCopy(Shelf shelf, BaseFile file) {
+        this.shelf = shelf;
         this.file = file;
         this.upload = shelf.put(file.name());
     }
 
     /**
-     * Reads whole blocks, at least one.
+     * Reads whole blocks, at least one. The piece ends before a block that is damaged.
      *
      * @param position 0, or the end of an earlier piece but the last
-     * @throws DamagedBaseException if one of them is damaged
+     * @throws DamagedBaseException if the first one is damaged
      */
     public static Payload readPiece(Shelf shelf, BaseFile file, long position, int maxBytes) {
         if (!isPieceStart(file, position)) {
@@ -28,7 +30,7 @@ public final class FileCopy implements AutoCloseable {
         }
         long length = Math.min(file.bytes() - position, Math.max(Blocks.BYTES, maxBytes - maxBytes % Blocks.BYTES));
         try (BlockReader reader = new BlockReader(shelf, file.name())) {
-            return Payload.wrap(reader.blocks(position, (int) length));
+            return Payload.wrap(reader.intactBlocks(position, (int) length));
         }
     }
 
@@ -54,6 +56,15 @@ public final class FileCopy implements AutoCloseable {
         }
         position += piece.size();
         return true;
+    }
+
+    /** Takes the next piece from the damaged file that this copy replaces. Returns false if its damage is there. */
+    public boolean addOwn(int maxBytes) {
+        try {
+            return add(readPiece(shelf, file, position, maxBytes));
+        } catch (DamagedBaseException damage) {
+            return false;
+        }
     }
 
     /** Whether the file is durable under its name. */

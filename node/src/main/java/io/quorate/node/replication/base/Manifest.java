@@ -105,6 +105,11 @@ public record Manifest(
         return Stream.concat(packs.stream().map(Pack::file), snapshot.stream()).toList();
     }
 
+    /** The manifest's own file, and those that it names. */
+    public List<BaseFile> allFiles() {
+        return Stream.concat(Stream.of(file()), files().stream()).toList();
+    }
+
     /** The size of all packs. */
     public long bytes() {
         return packs.stream().mapToLong(Pack::bytes).sum();
@@ -194,6 +199,10 @@ public record Manifest(
 
     public Manifest withSnapshot(BaseFile file) {
         return with(next -> next.snapshot = Optional.of(file));
+    }
+
+    Manifest withoutSnapshot() {
+        return with(next -> next.snapshot = Optional.empty());
     }
 
     public Manifest withBreaks(List<Break> all) {

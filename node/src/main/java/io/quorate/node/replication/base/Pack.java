@@ -41,6 +41,7 @@ public record Pack(
         long maxRecordMillis) {
     public static final long NO_OFFSET = Long.MAX_VALUE;
 
+    static final String SUFFIX = ".pack";
     static final String MAGIC = "QRTPACK\n";
     static final int ROW_BYTES = StepName.BYTES + 5 * Integer.BYTES + 10 * Long.BYTES;
     static final int BATCH_HEADER_BYTES = 36;
@@ -54,7 +55,7 @@ public record Pack(
     static final int NUMBER_BITS = 24;
 
     static String nameOf(StepName step, int part) {
-        return step + "-" + part + ".pack";
+        return step + "-" + part + SUFFIX;
     }
 
     public String name() {

@@ -27,6 +27,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import java.util.function.Supplier;
 
 /**
  * Copies the base of another member, and makes the replica hold it. It also replaces damaged files.
@@ -34,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>It fetches the manifest, and gives up if the replica's log contradicts it.
  *   <li>It fetches the files that the shelf lacks, one piece at a time. A file has the same bytes everywhere, so any
- *       member can stand in for the source.
+ *       member can stand in for the source. Of a damaged file it keeps the intact pieces, so members with different
+ *       damage repair each other.
  *   <li>It waits until the base's last entry is applied, unless the base is taken <em>ahead</em> of the log.
  * </ol>
  *
@@ -51,6 +53,9 @@ final class BaseCopy {
     interface Listener {
         void onProgress();
 
+        /** No member has sent a piece of this file. These have answered that they lack it. */
+        void onNobodySent(String file, Set<NodeId> answered);
+
         void onEnded(boolean isHeld);
     }
 
@@ -64,8 +69,13 @@ final class BaseCopy {
     private final Deque<BaseFile> wanted = new ArrayDeque<>();
     private final NodeId source;
 
-    /** The nodes that may have the present file; the first is asked. */
+    /** The nodes that may have the present file; the first is asked, and goes last if it does not send the piece. */
     private final Deque<NodeId> peers = new ArrayDeque<>();
+
+    /** How many nodes were asked for the present piece, and those of them that have answered. */
+    private int asked;
+
+    private final Set<NodeId> answered = new TreeSet<>();
 
     private Manifest target = Manifest.NONE;
     private @Nullable FileCopy file;
@@ -238,27 +248,48 @@ final class BaseCopy {
     }
 
     private void nextPiece(FileCopy copy) {
-        String name = wanted.element().name();
-        if (peers.isEmpty() || !local.isInUse()) {
-            fail("no member has sent " + name);
-            return;
+        asked = 0;
+        answered.clear();
+        if (local.isInUse() && replica.base().damagedFiles().contains(wanted.element().name())) {
+            write(copy, () -> copy.addOwn(node.limits.pieceBytes()), () -> askForPiece(copy));
+        } else {
+            askForPiece(copy);
         }
-        ask(
-                peers.element(),
-                name,
-                copy.position(),
-                piece -> local.offload(
-                        () -> copy.add(piece), isAdded -> onPiece(copy, isAdded ? piece.size() : 0), this::fail));
     }
 
-    private void onPiece(FileCopy copy, int addedBytes) {
-        if (addedBytes == 0) {
-            peers.remove();
+    private void askForPiece(FileCopy copy) {
+        String name = wanted.element().name();
+        if (!local.isInUse()) {
+            fail("the replica stops");
+        } else if (asked++ == peers.size()) {
+            listener.onNobodySent(name, new TreeSet<>(answered));
+            fail("no member has sent " + name);
         } else {
-            lackingBytes -= addedBytes;
-            context.disk().space().handedOver(addedBytes);
-            listener.onProgress();
+            ask(peers.element(), name, copy.position(), piece -> write(copy, () -> copy.add(piece), () -> {
+                peers.add(peers.remove());
+                askForPiece(copy);
+            }));
         }
+    }
+
+    private void write(FileCopy copy, Supplier<Boolean> add, Runnable otherwise) {
+        long before = copy.position();
+        local.offload(
+                add,
+                isAdded -> {
+                    if (isAdded) {
+                        onAdded(copy, (int) (copy.position() - before));
+                    } else {
+                        otherwise.run();
+                    }
+                },
+                this::fail);
+    }
+
+    private void onAdded(FileCopy copy, int addedBytes) {
+        lackingBytes -= addedBytes;
+        context.disk().space().handedOver(addedBytes);
+        listener.onProgress();
         if (copy.isDone()) {
             file = null;
             replica.onBaseMended(wanted.remove().name());
@@ -277,7 +308,8 @@ final class BaseCopy {
     }
 
     void onPiece(PeerMessage.BasePiece piece) {
-        if (piece.round() == round) {
+        if (piece.round() == round && onAnswer != null) {
+            peers.stream().limit(1).forEach(answered::add);
             answer(piece.piece());
         }
     }

@@ -31,6 +31,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.LostRecords;
 
 /**
  * Keeps the base of one replica equal to its group's. Only a compacted partition, or one with a base, has a keeper.
@@ -55,6 +57,7 @@ public final class BaseKeeper {
     private final LocalBase local;
     private final Members members;
     private final Gate gate;
+    private final BaseLoss loss;
 
     /** The nodes for which a piece is being read. */
     private final Set<NodeId> served = new TreeSet<>();
@@ -81,6 +84,7 @@ public final class BaseKeeper {
         this.local = new LocalBase(replica, node.files, this::onHeld);
         this.members = new Members(replica);
         this.gate = new Gate(replica);
+        this.loss = new BaseLoss(replica, node, local, members);
         context.disk().space().leaveRoomForStep(node.roomFor(Long.MAX_VALUE));
     }
 
@@ -95,6 +99,7 @@ public final class BaseKeeper {
 
     /** {@code then} runs when no task changes the base any more. */
     public void stop(Runnable then) {
+        loss.refuseWaiting("the replica has stopped");
         local.stop(then);
         endOldWork();
     }
@@ -113,6 +118,7 @@ public final class BaseKeeper {
     public void housekeep() {
         gate.checkApplied();
         endOldWork();
+        loss.housekeep();
         if (!local.isInUse() || !isNeeded()) {
             return;
         }
@@ -270,6 +276,11 @@ public final class BaseKeeper {
             }
 
             @Override
+            public void onNobodySent(String file, Set<NodeId> answered) {
+                loss.onNobodySent(file, answered);
+            }
+
+            @Override
             public void onEnded(boolean isHeld) {
                 copy = null;
                 if (isHeld) {
@@ -302,7 +313,12 @@ public final class BaseKeeper {
         }
     }
 
-    private static boolean isWhole(BaseStatus status) {
+    /** Gives up the part of the base that no member has intact. */
+    public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
+        loss.accept(gone, answer);
+    }
+
+    static boolean isWhole(BaseStatus status) {
         return status.base().floor() == status.floor();
     }
 

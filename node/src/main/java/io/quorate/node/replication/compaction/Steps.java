@@ -284,6 +284,9 @@ final class Steps {
     private void start(Function<StepName, StepRun.Plan> plan, Consumer<Outcome> onEnded) {
         local.claim();
         Optional<Compaction> begunWith = settings.get();
+        // An accepted loss names a base too.
+        StepName held = replica.base().manifest().name();
+        number = Math.max(number, held.generation() == term ? held.number() : 0);
         StepName name = new StepName(term, ++number, node.prng.nextLong());
         StepRun started = new StepRun(
                 partition,

@@ -17,6 +17,10 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.LostRecords;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /** Hosts the replica of a partition with records, and the keeper of its base. */
 final class HostedPartition implements HostedReplica {
@@ -117,6 +121,15 @@ final class HostedPartition implements HostedReplica {
     private boolean admits(NodeId from, PeerMessage.RepairSnapshotPiece piece) {
         return (keeper == null && piece.floor() == 0)
                 || replica().answer(() -> keeper().admits(from, piece), () -> false);
+    }
+
+    @Override
+    public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
+        if (replica().isRunning() && !replica().base().isWhole()) {
+            keeper().acceptLoss(gone, answer);
+        } else {
+            replica().acceptLoss(gone, answer);
+        }
     }
 
     @Override

@@ -15,6 +15,10 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
 import java.util.Optional;
 import java.util.function.Function;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.LostRecords;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /** A replica as {@link LocalReplicas} drives it, whether its log holds records or the commands of a coordinator. */
 public interface HostedReplica {
@@ -46,6 +50,11 @@ public interface HostedReplica {
     /** Handles a message of a node that is not for Raft. */
     default void stepRepair(NodeId from, PeerMessage.Repair message) {
         replica().stepRepair(from, message);
+    }
+
+    /** See {@link Replica#acceptLoss}. */
+    default void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
+        replica().acceptLoss(gone, answer);
     }
 
     /** Empty unless the replica is compacted, or has been. */

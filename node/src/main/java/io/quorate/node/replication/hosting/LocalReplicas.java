@@ -622,7 +622,7 @@ public final class LocalReplicas {
 
     /** See {@link Replica#acceptLoss}. */
     public void acceptLoss(GroupName name, Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        findHosted(name).orRefuse(answer, hosted -> hosted.replica().acceptLoss(gone, answer));
+        findHosted(name).orRefuse(answer, hosted -> hosted.acceptLoss(gone, answer));
     }
 
     /** Finds the way of clients' requests to a partition with records, or says why it is not open. */

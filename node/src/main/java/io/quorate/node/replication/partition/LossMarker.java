@@ -42,6 +42,11 @@ public final class LossMarker {
                 lost.recordCount() == 0 ? Payload.EMPTY : records(lost.recordCount(), lost.timestampMillis()));
     }
 
+    /** One marker, for lost records of a base. */
+    public static StoredBatch at(long offset, long generation, long appendMillis) {
+        return new StoredBatch(offset, offset + 1, 1, generation, appendMillis, records(1, appendMillis));
+    }
+
     /** Whether the entry stands for lost records. */
     public static boolean isOne(LogEntry entry) {
         return entry.type() == EntryType.RECORDS && isOne(PartitionLog.batchOf(entry));

@@ -17,9 +17,13 @@ import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.BaseFile;
+import io.quorate.node.replication.base.FileCopy;
+import io.quorate.node.replication.base.DamagedBaseException;
 
 /**
- * Reads the sealed segments of all logs of a node at intervals. This finds damage while the peers still have good
+ * Reads the sealed segments and the bases of all logs of a node at intervals. This finds damage while the peers still have good
  * copies (promise P8).
  *
  * <p>A pass reads one log after the other, in small steps at the rate of {@link ScrubPace}. A step waits for a limited
@@ -49,6 +53,11 @@ public final class Scrubber {
 
     /** The scrub of the first log in {@link #toDo}; null before its first step. */
     private @Nullable Scrub scrub;
+
+    /** The files of that log's base that are still to be read, once its segments are; and the position in the first. */
+    private final ArrayDeque<BaseFile> baseFiles = new ArrayDeque<>();
+
+    private long basePosition;
 
     private long beganNanos;
     private long passBytes;
@@ -117,8 +126,8 @@ public final class Scrubber {
         passBytes = 0;
 
         List<Replica> all = replicas.get();
-        // A log without a sealed segment is done at once.
-        all.stream().filter(replica -> replica.store().segments().size() > 1).forEach(toDo::add);
+        // A log without a sealed segment or a base is done at once.
+        all.stream().filter(replica -> replica.store().segments().size() > 1 || replica.base().floor() > 0).forEach(toDo::add);
         passLogsInAll = all.size();
         passLogs = all.size() - toDo.size();
         nextLog();
@@ -126,6 +135,7 @@ public final class Scrubber {
 
     private void nextLog() {
         scrub = null;
+        baseFiles.clear();
         Replica next = toDo.peek();
         if (next == null) {
             endPass();
@@ -152,6 +162,9 @@ public final class Scrubber {
         } else if (isDiskBusy() && yielded < MAX_YIELDS) {
             yielded++;
             after(BUSY_NANOS, this::step);
+        } else if (!baseFiles.isEmpty()) {
+            yielded = 0;
+            stepInBase(replica, baseFiles.element());
         } else {
             yielded = 0;
             if (scrub == null) {
@@ -179,11 +192,52 @@ public final class Scrubber {
         replica.health().checkForDamage();
         step.verified().ifPresent(replica.health()::onVerified);
         if (step.passDone()) {
+            replica.base().base().ifPresent(base -> baseFiles.addAll(base.manifest().allFiles()));
+            basePosition = 0;
+        }
+        goOn(step.passDone() && baseFiles.isEmpty(), pauseNanos);
+    }
+
+    private void goOn(boolean isLogDone, long pauseNanos) {
+        if (isLogDone) {
             toDo.poll();
             after(NANOS_PER_MILLI, this::nextLog);
         } else {
             after(pauseNanos, this::step);
         }
+    }
+
+    /** A sweep may have deleted the file. The replica then ignores the damage. */
+    private void stepInBase(Replica replica, BaseFile file) {
+        Base base = replica.base().base().orElse(null);
+        if (base == null) {
+            goOn(true, 0);
+            return;
+        }
+        long position = basePosition;
+        replica.access()
+                .offload(
+                        backgroundExecutor,
+                        log -> FileCopy.readPiece(base.shelf(), file, position, ScrubPace.STEP_BYTES).size(),
+                        bytes -> onBaseStep(replica, bytes, position + bytes == file.bytes()),
+                        fault -> {
+                            if (fault instanceof DamagedBaseException damage) {
+                                replica.onBaseDamaged(damage);
+                                onBaseStep(replica, 0, true);
+                            } else {
+                                onFault(replica, fault);
+                            }
+                        });
+    }
+
+    private void onBaseStep(Replica replica, int bytes, boolean isFileDone) {
+        passBytes += bytes;
+        observer.onScrubStep(replica.name().groupId(), bytes);
+        basePosition = isFileDone ? 0 : basePosition + bytes;
+        if (isFileDone) {
+            baseFiles.remove();
+        }
+        goOn(baseFiles.isEmpty(), pace.read(bytes));
     }
 
     /** The replica handles the fault. The pass continues with the next log. */

@@ -119,8 +119,7 @@ class BaseFilesTest {
             "report a flipped bit, an unreadable block, a lost end, another file's bytes and a lost file as damage")
     void damage() {
         Manifest manifest = sample(shelf).manifest();
-        for (BaseFile file : Stream.concat(manifest.files().stream(), Stream.of(manifest.file()))
-                .toList()) {
+        for (BaseFile file : manifest.allFiles()) {
             Path path = shelf.pathOf(file.name());
             byte[] good = disk.contents(path);
             for (int at = 0; at < good.length; at += 13) {
@@ -143,7 +142,11 @@ class BaseFilesTest {
     }
 
     private DamagedBaseException damageOf(BaseFile file) {
-        return assertThrows(DamagedBaseException.class, () -> FileCopy.readPiece(shelf, file, 0, 1 << 20));
+        return assertThrows(DamagedBaseException.class, () -> {
+            for (long position = 0; position < file.bytes(); ) {
+                position += FileCopy.readPiece(shelf, file, position, 1 << 20).size();
+            }
+        });
     }
 
     @Test

@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.base;
+
+import io.quorate.node.api.StoredBatch;
+import io.quorate.raft.log.EntryId;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Makes a whole base of what is intact, when no member has the rest. It keeps every batch that can be read. A pack does
+ * not tell which of its lost offsets had records, so one marker stands at the end of each lost range. An older value of a
+ * lost record's key may count as the latest again. Blocks.
+ */
+public final class Salvage {
+    /** Makes a batch of one record that tells readers of a loss. */
+    public interface Marker {
+        StoredBatch at(long offset, long generation, long appendMillis);
+    }
+
+    /** Receives the parts of a pack in the order of their offsets. */
+    public interface Visitor {
+        /** Returns whether to go on. */
+        boolean onBatch(StoredBatch batch);
+
+        /** The records between these offsets cannot be read. */
+        void onLost(long fromOffset, long toOffset);
+    }
+
+    private final Shelf shelf;
+    private final StepName name;
+    private final Marker marker;
+    private int parts;
+    private long firstLostOffset = Pack.NO_OFFSET;
+    private long nextLostOffset;
+
+    public Salvage(Shelf shelf, StepName name, Marker marker) {
+        this.shelf = shelf;
+        this.name = name;
+        this.marker = marker;
+    }
+
+    /** A name that is higher than all on the shelf, and has at least this generation. */
+    public static StepName nextName(Shelf shelf, long generation, long random) {
+        StepName last = shelf.list().stream()
+                .flatMap(file -> StepName.ofFile(file).stream())
+                .reduce(new StepName(generation, 0, 0), (one, other) -> one.compareTo(other) > 0 ? one : other);
+        return new StepName(last.generation(), last.number() + 1, random);
+    }
+
+    /** The lost records lie from here to {@link #nextLostOffset}. The two are equal if none is lost. */
+    public long firstLostOffset() {
+        return Math.min(firstLostOffset, nextLostOffset);
+    }
+
+    public long nextLostOffset() {
+        return nextLostOffset;
+    }
+
+    /** Replaces the damaged packs of a manifest, and leaves out a damaged snapshot. */
+    public Manifest without(List<String> damagedFiles, Manifest manifest) {
+        List<Pack> packs = new ArrayList<>();
+        for (Pack pack : manifest.packs()) {
+            if (damagedFiles.contains(pack.name())) {
+                copy(pack, 0, manifest.floor(), manifest.floorEntry().term()).ifPresent(packs::add);
+            } else {
+                packs.add(pack);
+            }
+        }
+        Manifest whole = manifest.withPacks(packs, manifest.floor());
+        return manifest.snapshot().filter(file -> damagedFiles.contains(file.name())).isPresent()
+                ? whole.withoutSnapshot()
+                : whole;
+    }
+
+    /**
+     * Lists the packs of a shelf that has lost its manifest. Nothing tells whether a pack is missing too, so all offsets
+     * count as lost. The breaks and the horizon are forgotten, and all packs are dirty.
+     */
+    public Manifest rebuild(long floor, EntryId floorEntry) {
+        List<Pack> packs = new ArrayList<>();
+        long offset = 0;
+        long millis = 0;
+        for (Pack pack : packsOn(shelf)) {
+            // A crash may have left the packs of a step, and those that it replaces.
+            boolean fits = pack.baseOffset() >= offset && pack.nextOffset() <= floor;
+            Optional<Pack> part = fits ? Optional.of(pack) : copy(pack, offset, floor, floorEntry.term());
+            part.ifPresent(packs::add);
+            offset = part.map(Pack::nextOffset).orElse(offset);
+            millis = Math.max(millis, pack.maxAppendMillis());
+        }
+        try (Copy end = new Copy(offset, floor, floorEntry.term(), millis)) {
+            end.onLost(offset, floor);
+            end.finish().ifPresent(packs::add);
+        }
+        firstLostOffset = 0;
+        nextLostOffset = floor;
+        return Manifest.NONE.withPacks(packs, floor).withFloorEntry(floorEntry);
+    }
+
+    /** The rows with which the packs of a shelf end, by their first offsets. Damaged rows are left out. */
+    public static List<Pack> packsOn(Shelf shelf) {
+        List<Pack> packs = new ArrayList<>();
+        for (String file : shelf.list()) {
+            if (file.endsWith(Pack.SUFFIX)) {
+                unlessDamaged(() -> {
+                            try (BlockReader reader = new BlockReader(shelf, file)) {
+                                long position = Pack.positionOfRow(Math.max(Blocks.BYTES, reader.fileBytes()));
+                                return Pack.read(reader.content(position, Pack.ROW_BYTES, 0).asReadOnlyBuffer());
+                            }
+                        })
+                        .filter(pack -> pack.name().equals(file))
+                        .ifPresent(packs::add);
+            }
+        }
+        packs.sort(Comparator.comparingLong(Pack::baseOffset).thenComparing(Pack::step, Comparator.reverseOrder()));
+        return packs;
+    }
+
+    /** Reads what is intact of a pack. After a damaged header it goes on at the next mark. */
+    public static void walk(Shelf shelf, Pack pack, Visitor visitor) {
+        long offset = pack.baseOffset();
+        try (PackReader reader = unlessDamaged(() -> new PackReader(shelf, pack)).orElse(null)) {
+            boolean isLost = false;
+            for (long position = Blocks.HEAD_BYTES; reader != null && position < pack.batchBytes(); ) {
+                long at = position;
+                Optional<PackReader.Header> header = unlessDamaged(() -> reader.header(at, 0));
+                StoredBatch batch = header.flatMap(found -> unlessDamaged(() -> reader.batch(found))).orElse(null);
+                position = header.map(PackReader.Header::end).orElseGet(() -> markAfter(reader, pack, at));
+                if (batch != null) {
+                    if (isLost) {
+                        visitor.onLost(offset, batch.baseOffset());
+                    }
+                    if (!visitor.onBatch(batch)) {
+                        return;
+                    }
+                    offset = batch.nextOffset();
+                }
+                isLost = batch == null;
+            }
+        }
+        if (offset < pack.nextOffset()) {
+            visitor.onLost(offset, pack.nextOffset());
+        }
+    }
+
+    private static long markAfter(PackReader reader, Pack pack, long position) {
+        return IntStream.range(0, pack.marks())
+                .mapToLong(number -> unlessDamaged(() -> reader.mark(number).position()).orElse(0L))
+                .filter(mark -> mark > position)
+                .findFirst()
+                .orElse(pack.batchBytes());
+    }
+
+    private static <T> Optional<T> unlessDamaged(Supplier<T> read) {
+        try {
+            return Optional.of(read.get());
+        } catch (DamagedBaseException damage) {
+            return Optional.empty();
+        }
+    }
+
+    private Optional<Pack> copy(Pack pack, long fromOffset, long toOffset, long generation) {
+        try (Copy copy = new Copy(fromOffset, toOffset, generation, pack.maxAppendMillis())) {
+            walk(shelf, pack, copy);
+            return copy.finish();
+        }
+    }
+
+    /** Writes the records and markers between two offsets into a new pack. */
+    private final class Copy implements Visitor, AutoCloseable {
+        private final PackWriter writer = new PackWriter(shelf, name, parts++);
+        private final long fromOffset;
+        private final long toOffset;
+        private boolean isEmpty = true;
+
+        /** The end of a loss whose marker is not written yet; 0 if there is none. */
+        private long lostTo;
+
+        // A marker takes these from the batch after it. At the end of the pack, it takes the last that are known.
+        private long generation;
+        private long millis;
+
+        Copy(long fromOffset, long toOffset, long generation, long millis) {
+            this.fromOffset = fromOffset;
+            this.toOffset = toOffset;
+            this.generation = generation;
+            this.millis = millis;
+        }
+
+        @Override
+        public boolean onBatch(StoredBatch batch) {
+            generation = batch.generation();
+            millis = batch.appendTimeMillis();
+            writeMarker();
+            OpenBatch open = OpenBatch.of(batch);
+            BitSet wanted = new BitSet();
+            open.forEach(record -> wanted.set(record.index(), record.offset() >= fromOffset && record.offset() < toOffset));
+            if (open.isDecodable() || (batch.baseOffset() >= fromOffset && batch.nextOffset() <= toOffset)) {
+                open.keep(wanted).forEach(this::write);
+            }
+            return true;
+        }
+
+        @Override
+        public void onLost(long from, long to) {
+            if (Math.max(from, fromOffset) < Math.min(to, toOffset)) {
+                lostTo = Math.min(to, toOffset);
+                firstLostOffset = Math.min(firstLostOffset, from);
+                nextLostOffset = Math.max(nextLostOffset, lostTo);
+            }
+        }
+
+        private void writeMarker() {
+            if (lostTo > 0) {
+                write(OpenBatch.of(marker.at(lostTo - 1, generation, millis)));
+                lostTo = 0;
+            }
+        }
+
+        private void write(OpenBatch batch) {
+            writer.add(batch);
+            isEmpty = false;
+        }
+
+        Optional<Pack> finish() {
+            writeMarker();
+            while (!isEmpty && writer.finished().isEmpty()) {
+                writer.finishPiece(Base.PIECE_BYTES);
+            }
+            return writer.finished();
+        }
+
+        @Override
+        public void close() {
+            writer.close();
+        }
+    }
+}

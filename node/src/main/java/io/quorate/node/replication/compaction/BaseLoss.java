@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.compaction;
+
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.base.HeldBase;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Salvage;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.NodeId;
+import io.quorate.wire.CodecUnavailableException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out an operator's request to give up a part of the base. Only a leader does that, and only when each member
+ * has said that it cannot help. The members then copy the leader's new base. Event loop only.
+ */
+final class BaseLoss {
+    private static final Logger LOG = LoggerFactory.getLogger(BaseLoss.class);
+
+    private record Request(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {}
+
+    private record Salvaged(Manifest manifest, LostRecords lost) {}
+
+    private final Replica replica;
+    private final Compactor node;
+    private final LocalBase local;
+    private final Members members;
+
+    /** It waits until no copy uses the files. */
+    private @Nullable Request waiting;
+
+    /** The file at which the last repair has failed, and the nodes that have answered that they lack its piece too. */
+    private String lackingFile = "";
+
+    private Set<NodeId> lackedBy = Set.of();
+
+    BaseLoss(Replica replica, Compactor node, LocalBase local, Members members) {
+        this.replica = replica;
+        this.node = node;
+        this.local = local;
+        this.members = members;
+    }
+
+    void onNobodySent(String file, Set<NodeId> answered) {
+        lackingFile = file;
+        lackedBy = answered;
+    }
+
+    /** @param gone the nodes that will never answer */
+    void accept(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
+        refuseWaiting("another request has taken its place");
+        waiting = new Request(gone, answer);
+        housekeep();
+    }
+
+    void refuseWaiting(String why) {
+        Request request = waiting;
+        waiting = null;
+        if (request != null) {
+            request.answer().accept(refusal(why));
+        }
+    }
+
+    void housekeep() {
+        Request request = waiting;
+        if (request == null || (local.isInUse() && !local.isFree())) {
+            return;
+        }
+        Optional<String> objection = objection(request.gone());
+        if (objection.isPresent()) {
+            refuseWaiting(objection.get());
+        } else {
+            waiting = null;
+            giveUp(request.answer());
+        }
+    }
+
+    private Optional<String> objection(Set<Integer> gone) {
+        HeldBase held = replica.base();
+        if (held.isWhole()) {
+            return Optional.of("the base has been repaired: nothing is lost");
+        }
+        if (!local.isInUse() || !replica.isReadyLeader()) {
+            return Optional.of("only the leader gives up a part of the base, and this replica does not lead");
+        }
+        if (!held.isLost() && !held.damagedFiles().contains(lackingFile)) {
+            return Optional.of("this replica still asks the others for the damaged file; try again in a few seconds");
+        }
+        for (NodeId member : members.others()) {
+            NodeId peer = MemberId.node(member);
+            Optional<PeerMessage.BaseStatus> status = members.statusOf(member);
+            if (gone.contains(peer.value())) {
+                continue;
+            } else if (status.isEmpty() || !(held.isLost() || lackedBy.contains(peer))) {
+                return Optional.of("node " + peer.value() + " has not answered, and may have the records");
+            } else if (BaseKeeper.isWhole(status.get())) {
+                return Optional.of("node " + peer.value() + " has the records, and the repair goes on from there");
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void giveUp(Consumer<Result<LostRecords>> answer) {
+        HeldBase held = replica.base();
+        List<String> files = List.of(lackingFile);
+        EntryId applied = replica.appliedId();
+        EntryId beforeLog = replica.core().terms().before();
+        long random = node.prng.nextLong();
+        Consumer<StorageException> onFault = fault -> {
+            local.release();
+            answer.accept(refusal(fault.getMessage()));
+        };
+        local.claim();
+        local.offload(
+                () -> {
+                    StepName name = Salvage.nextName(local.shelf(), applied.term(), random);
+                    Salvage salvage = new Salvage(local.shelf(), name, LossMarker::at);
+                    try {
+                        Manifest whole = held.isLost()
+                                ? salvage.rebuild(held.floor(), beforeLog)
+                                : salvage.without(files, held.manifest());
+                        return new Salvaged(
+                                whole.successor(name, applied),
+                                new LostRecords(salvage.firstLostOffset(), salvage.nextLostOffset()));
+                    } catch (CodecUnavailableException e) {
+                        throw new StorageException(local.shelf().pathOf(files.get(0)), "cannot be rewritten", e);
+                    }
+                },
+                salvaged -> local.install(
+                        salvaged.manifest(),
+                        () -> {
+                            local.release();
+                            LOG.warn(
+                                    "{} on {}: the damaged records from offset {} to before {} are given up",
+                                    replica.name(),
+                                    replica.context().self(),
+                                    salvaged.lost().firstOffset(),
+                                    salvaged.lost().nextOffset());
+                            answer.accept(new Result.Ok<>(salvaged.lost()));
+                        },
+                        onFault),
+                onFault);
+    }
+
+    private Result<LostRecords> refusal(String why) {
+        return new Result.Refused<>(Refusal.of(Reason.CHANGE_REFUSED, replica.name() + ": " + why));
+    }
+}
