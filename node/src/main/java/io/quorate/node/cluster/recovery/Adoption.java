@@ -21,6 +21,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import io.quorate.node.replication.compaction.BaseFiles;
+import io.quorate.node.replication.hosting.GroupDirectories;
 
 /**
  * Records an operator's promise that a copied or restored data directory is the newest one. Nodes cannot check this
@@ -71,6 +73,7 @@ public final class Adoption {
                 if (!known.outsiders().isEmpty()) {
                     file.write(known.withOutsiders(List.of()));
                 } else if (known.admission().isPresent()) {
+                    catchUpWithBases(node);
                     StoredLife next = nextLife(node, known, nowMillis);
                     node.committed().delete();
                     node.life().write(next);
@@ -97,6 +100,38 @@ public final class Adoption {
             Disk disk, DataDirectory directory, String clusterId, NodeId id, Life before, long nowMillis) {
         Highest used = Highest.in(new StoppedNode(disk, directory, clusterId, id), before);
         return before.from(nowMillis, Breaks.after(used.term(), nowMillis), used.groupId() + 1);
+    }
+
+    /** A log that is behind its base could win an election, and then give the offsets of that base to other records. */
+    private static void catchUpWithBases(StoppedNode node) {
+        List<Long> behind = new ArrayList<>();
+        Journal read = node.readJournal();
+        List<Long> withBase = new ArrayList<>(new BaseFiles(node.disk(), node.root()).groups());
+        withBase.retainAll(node.groups(read));
+        for (long group : withBase) {
+            try (LogStore store = node.dryRun(read, group)) {
+                if (store.damage().isEmpty() && StoredBase.of(node.disk(), node.root(), group, store).isAheadOf(store)) {
+                    behind.add(group);
+                }
+            } catch (CorruptLogException unusable) {
+                // The node reports it, and the replica takes no records.
+            }
+        }
+        if (behind.isEmpty()) {
+            return;
+        }
+        GroupDirectories logs = node.logs();
+        try (Journal unused = logs.journal()) {
+            for (long group : behind) {
+                try (LogStore store = logs.open(group)) {
+                    StoredBase base = StoredBase.of(node.disk(), node.root(), group, store);
+                    // Nobody has accepted a loss, so a base with missing files is left to the repair.
+                    if (base.held().isWhole() && base.catchUp(store, false)) {
+                        base.fitTo(store, node.directory().incarnation());
+                    }
+                }
+            }
+        }
     }
 
     /** The next life would be the latest of all, and would stop the nodes of the life that has superseded this one. */

@@ -44,7 +44,7 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>The plan is stored. From now on no node starts here, and the plan is not needed again.
  *   <li>Logs that are not kept are set aside, and those that the plan has chosen there are taken back.
- *   <li>Each log that goes on from this node gets the entries that make it the only voter.
+ *   <li>Each log that goes on from this node gets a whole base, and the entries that make it the only voter.
  *   <li>The peers and the life are written. The life notes how the plan has found those logs, for a later plan.
  *   <li>The stored plan is removed.
  * </ol>
@@ -52,9 +52,6 @@ import java.util.stream.Stream;
  * <p>Each step sees what an interrupted run has done, so all of them can be repeated.
  */
 final class PlanExecution {
-    private static final LogStoreConfig CONFIG = new LogStoreConfig(
-            LogStoreConfig.DEFAULT.segmentBytes(), 0, LogStoreConfig.DEFAULT.indexIntervalBytes(), false);
-
     private final StoppedNode node;
     private final RecoveryPlan plan;
     private final PlannedSurvivor self;
@@ -103,15 +100,7 @@ final class PlanExecution {
 
     void run() {
         node.plan().write(plan);
-        GroupDirectories logs = new GroupDirectories(
-                node.disk(),
-                node.directory(),
-                node.clusterId(),
-                node.id(),
-                CONFIG,
-                task -> {},
-                task -> {},
-                FileRoom.UNLIMITED);
+        GroupDirectories logs = node.logs();
         Map<Long, PlannedGroup> restarted = new TreeMap<>();
         plan.getGroupsList().stream()
                 .filter(group -> group.getSourceNodeId() == node.id().value())
@@ -128,7 +117,7 @@ final class PlanExecution {
             restarted.values().stream()
                     .filter(group -> group.getSetAsideNumber() != 0)
                     .forEach(group -> journal.takeBack(
-                            group.getGroupId(), node.setAside(group.getGroupId(), group.getSetAsideNumber()), CONFIG));
+                            group.getGroupId(), node.setAside(group.getGroupId(), group.getSetAsideNumber()), StoppedNode.CONFIG));
             restarted.values().forEach(group -> restart(logs, group));
         }
         writePeers();
@@ -151,6 +140,10 @@ final class PlanExecution {
         try (LogStore store = logs.open(group.getGroupId())) {
             if (group.getDamaged()) {
                 DamagedEntries.giveUp(store);
+            }
+            StoredBase base = StoredBase.of(node.disk(), node.root(), group.getGroupId(), store).verified();
+            if (base.catchUp(store, group.getDamaged())) {
+                base.fitTo(store, life.id());
             }
             TermStarts terms = store.recovered().terms();
             long nextOffset = store.recovered().nextOffset();

@@ -22,9 +22,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import io.quorate.logstore.LogStoreConfig;
+import io.quorate.node.seam.FileRoom;
 
 /** The locked data directory of a node that does not run. Blocks. */
 record StoppedNode(Disk disk, DataDirectory directory, String clusterId, NodeId id) implements AutoCloseable {
+    static final LogStoreConfig CONFIG = new LogStoreConfig(
+            LogStoreConfig.DEFAULT.segmentBytes(), 0, LogStoreConfig.DEFAULT.indexIntervalBytes(), false);
+
     private static final int BUFFER_BYTES = 64 << 10;
 
     /**
@@ -84,6 +89,11 @@ record StoppedNode(Disk disk, DataDirectory directory, String clusterId, NodeId 
 
     CommittedFile committed() {
         return new CommittedFile(disk, root());
+    }
+
+    /** Opens logs for a change. Close its journal. */
+    GroupDirectories logs() {
+        return new GroupDirectories(disk, directory, clusterId, id, CONFIG, task -> {}, task -> {}, FileRoom.UNLIMITED);
     }
 
     /** Reads the journal for dry runs. */

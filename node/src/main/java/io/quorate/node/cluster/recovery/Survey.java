@@ -137,10 +137,14 @@ final class Survey {
      */
     private Optional<SurveyedLog.Builder> surveySetAside(long groupId, int number, SurveyedLog.Builder best) {
         try (LogStore store = node.dryRunSetAside(groupId, number)) {
+            StoredBase base = StoredBase.of(node.disk(), node.setAside(groupId, number), groupId, store);
+            if (store.damage().isPresent() || !base.catchUp(store, false)) {
+                return Optional.empty();
+            }
             SurveyedLog.Builder log = intactPart(store, Optional.empty());
             boolean isNewer = log.getLastTerm() > best.getLastTerm()
                     || log.getLastTerm() == best.getLastTerm() && log.getLastIndex() > best.getLastIndex();
-            if (!isNewer || DamagedEntries.find(store).isPresent()) {
+            if (!isNewer || DamagedEntries.find(store).isPresent() || base.verified().damagedOffset().isPresent()) {
                 return Optional.empty();
             }
             addContents(groupId, GroupLog.of(store), log);
@@ -178,7 +182,12 @@ final class Survey {
             // After a lost change, later ones would give their topics the logs of others.
             return unusable(damage.get().asException());
         }
+        StoredBase base = StoredBase.of(node.disk(), node.root(), groupId, store).verified();
+        if (damage.isEmpty() && !base.catchUp(store, base.damagedOffset().isPresent())) {
+            return unusable(base.unreached());
+        }
         SurveyedLog.Builder log = intactPart(store, damage);
+        base.reportDamage(store, log);
         long covered = store.latestSnapshot().map(Snapshot::nextOffset).orElse(0L);
         if (!mayBeGivenUp(store)) {
             log.setCommittedOffset(
@@ -191,6 +200,9 @@ final class Survey {
         if (damage.isPresent()) {
             // Only in memory. A plan must not choose a log on which its execution would fail.
             DamagedEntries.giveUp(store);
+            if (!base.catchUp(store, true)) {
+                return unusable(base.unreached());
+            }
         }
         GroupLog group;
         try {

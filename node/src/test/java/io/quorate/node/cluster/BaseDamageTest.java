@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.CompactedTopic.TABLE;
+import static io.quorate.node.cluster.VirtualCluster.refusalOf;
+import static io.quorate.node.cluster.VirtualCluster.valueOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.sim.SimulatedCrash;
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.CompactedTopic.Row;
+import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.replication.base.BaseFile;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.repair.ScrubSettings;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import io.quorate.logstore.Journal;
+import io.quorate.logstore.LogStoreConfig;
+import io.quorate.logstore.WriteBuffer;
+
+@DisplayName("The base of a compacted partition")
+class BaseDamageTest {
+    private static final int KEYS = 100;
+    private static final int BLOCK = 4096;
+
+    /** The batches have 20 records of 1 kB. So these blocks lie in the second and the fourth. */
+    private static final int EARLY = 7 * BLOCK;
+
+    private static final int LATE = 17 * BLOCK;
+
+    private VirtualCluster cluster;
+    private CompactedTopic table;
+    private VirtualRecovery operator;
+    private List<Row> rows;
+
+    private void compact(int nodes) {
+        cluster = VirtualCluster.scrubbing(nodes, new ScrubSettings(1 << 20, 2_000));
+        operator = new VirtualRecovery(cluster);
+        table = new CompactedTopic(cluster, CompactedTopic.EAGER);
+        overwrite();
+        assertEquals(KEYS, pack(table.leader()).records());
+    }
+
+    private void overwrite() {
+        table.overwrite(KEYS, 1);
+        table.awaitCompacted();
+        rows = table.rows(table.leader());
+    }
+
+    private Pack pack(VirtualNode node) {
+        return table.base(node).manifest().packs().get(0);
+    }
+
+    private Path packFile() {
+        return table.baseDirectory().resolve(pack(table.leader()).name());
+    }
+
+    private Path manifestFile() {
+        return table.baseDirectory().resolve(table.base(table.leader()).manifest().file().name());
+    }
+
+    
+
+    private static void rot(List<VirtualNode> nodes, Path file, int position) {
+        nodes.forEach(node -> node.disk().corrupt(file, position, 0xff));
+    }
+
+    private void awaitIntact(Path file, byte[] bytes) {
+        table.await("all copies to be intact", () -> cluster.running().stream()
+                .allMatch(node -> Arrays.equals(bytes, node.disk().contents(file))));
+        table.awaitCompacted();
+        table.assertEqualTables();
+    }
+
+    private void awaitFailedRepairs() {
+        table.await("the damage to be found", () -> cluster.running().stream().noneMatch(node -> table.base(node).isWhole()));
+        cluster.run(20_000);
+    }
+
+    private Result<LostRecords> acceptLoss(VirtualNode node, Integer... gone) {
+        List<Result<LostRecords>> answers = new ArrayList<>();
+        node.api().acceptLoss(TABLE, new TreeSet<>(List.of(gone)), answers::add);
+        table.await("an answer", () -> !answers.isEmpty());
+        return answers.get(0);
+    }
+
+    private void assertRefused(String why, Result<LostRecords> result) {
+        assertEquals(Refusal.Reason.CHANGE_REFUSED, refusalOf(result).reason());
+        assertTrue(refusalOf(result).message().contains(why), refusalOf(result).message());
+    }
+
+    /** The records outside the range, and a marker at its end. */
+    private List<Row> rowsWithout(long fromOffset, long toOffset) {
+        List<Row> left = new ArrayList<>(rows);
+        left.removeIf(row -> row.offset() >= fromOffset && row.offset() < toOffset);
+        left.add(new Row(toOffset - 1, "", ""));
+        left.sort(Comparator.comparingLong(Row::offset));
+        return left;
+    }
+
+    private void assertAllHave(List<Row> expected) {
+        table.awaitCompacted();
+        cluster.running().forEach(node -> assertEquals(expected, table.rows(node), "on " + node.id()));
+    }
+
+    private void readmit(int node) {
+        cluster.node(node).loseDisk();
+        cluster.node(node).start();
+        cluster.run(3_000);
+        cluster.change(new ClusterChange.ReadmitNode(node)).value();
+        cluster.awaitReady();
+    }
+
+    private Plan.Group verdict(Plan plan) {
+        return plan.groups().stream().filter(group -> group.name().groupId() == table.groupId).findFirst().orElseThrow();
+    }
+
+    @Test
+    @DisplayName("is scrubbed, and rot in any of its files is repaired before a reader meets it")
+    void scrubbed() {
+        compact(3);
+        for (BaseFile each : table.base(table.leader()).manifest().allFiles()) {
+            Path file = table.baseDirectory().resolve(each.name());
+            byte[] intact = table.leader().disk().contents(file);
+
+            rot(List.of(table.follower()), file, intact.length - 100);
+
+            awaitIntact(file, intact);
+        }
+    }
+
+    @Test
+    @DisplayName("is repaired if two replicas are left, and each has damage in another block of the same pack")
+    void differentDamage() {
+        compact(3);
+        Path file = packFile();
+        byte[] intact = table.leader().disk().contents(file);
+
+        table.follower().kill();
+        cluster.running().forEach(node -> rot(List.of(node), file, EARLY + node.id().value() * BLOCK));
+
+        awaitIntact(file, intact);
+    }
+
+    @Test
+    @DisplayName("loses only the batch that is damaged on all replicas when that is accepted, and is compacted further")
+    void acceptedLoss() {
+        compact(3);
+        assertRefused("", acceptLoss(table.leader()));
+        rot(cluster.all(), packFile(), EARLY);
+        awaitFailedRepairs();
+
+        assertRefused("only the leader", acceptLoss(table.follower()));
+        assertEquals(new LostRecords(20, 40), valueOf(acceptLoss(table.leader())));
+
+        List<Row> left = rowsWithout(20, 40);
+        assertAllHave(left);
+        table.overwrite(KEYS, 1);
+        table.awaitCompacted();
+        assertEquals(KEYS + 1, table.rows(table.follower()).size());
+    }
+
+    @Test
+    @DisplayName("is not given up while a replica that may have it is silent, unless the operator names it as gone")
+    void silentReplica() {
+        compact(3);
+        VirtualNode away = table.follower();
+        away.kill();
+        rot(cluster.running(), packFile(), LATE);
+        awaitFailedRepairs();
+
+        assertRefused("node " + away.id().value() + " has not answered", acceptLoss(table.leader()));
+        assertEquals(new LostRecords(60, 80), valueOf(acceptLoss(table.leader(), away.id().value())));
+
+        assertAllHave(rowsWithout(60, 80));
+    }
+
+    @Test
+    @DisplayName("of a single node loses no record if only the index of a pack is damaged")
+    void damagedIndex() {
+        compact(1);
+        table.put("more", "x".repeat(3 * BLOCK));
+        table.put(IntStream.range(0, 400).boxed().collect(Collectors.toMap(i -> "n" + i, i -> "v", (a, b) -> a, TreeMap::new)));
+        table.awaitCompacted();
+        rows = table.rows(table.leader());
+        List<Pack> packs = table.base(table.leader()).manifest().packs();
+        Pack last = packs.get(packs.size() - 1);
+        rot(cluster.all(), table.baseDirectory().resolve(last.name()), (int) last.bytes() - 1);
+        awaitFailedRepairs();
+
+        assertEquals(new LostRecords(0, 0), valueOf(acceptLoss(table.leader())));
+
+        assertAllHave(rows);
+    }
+
+    @Test
+    @DisplayName("of a single node is listed anew from its packs if its manifest is lost")
+    void lostManifest() {
+        compact(1);
+        Path manifest = manifestFile();
+        operator.stopAll();
+        rot(cluster.all(), manifest, 20);
+        operator.startAll();
+        awaitFailedRepairs();
+
+        assertEquals(new LostRecords(0, KEYS), valueOf(acceptLoss(table.leader())));
+
+        assertAllHave(rows);
+    }
+
+    @Test
+    @DisplayName("survives a recovery from one node, and the others copy it")
+    void recovered() {
+        compact(3);
+        table.put("k1", null);
+        table.awaitCompacted();
+        operator.stopAll();
+
+        operator.recover(operator.planFrom(2), 2);
+        readmit(1);
+        readmit(3);
+
+        table.put("k2", "after");
+        table.awaitCompacted();
+        table.assertEqualTables();
+    }
+
+    @Test
+    @DisplayName("comes from the survivor whose packs are intact")
+    void recoveredFromIntact() {
+        compact(3);
+        Path file = packFile();
+        operator.stopAll();
+        rot(List.of(cluster.node(1)), file, EARLY);
+
+        Plan plan = operator.planFrom(1, 2);
+        operator.apply(plan, 1);
+        assertEquals(List.of(), cluster.node(1).disk().list(table.baseDirectory()));
+        operator.recover(plan, 1, 2);
+
+        assertEquals(KEYS, verdict(plan).nextOffset());
+        assertAllHave(rows);
+    }
+
+    @Test
+    @DisplayName("is named as damaged by the plan if the only survivor has rot, and keeps the rest through any power failure")
+    void recoveredWithDamage() {
+        compact(3);
+        Path file = packFile();
+        operator.stopAll();
+        VirtualNode survivor = cluster.node(1);
+        rot(List.of(survivor), file, EARLY);
+        Plan plan = operator.planFrom(1);
+        assertEquals(Plan.Verdict.MAY_LACK, verdict(plan).verdict());
+        assertEquals(0, verdict(plan).safeOffset());
+        assertTrue(String.join("\n", plan.describe()).contains("the best log is damaged"), plan.describe()::toString);
+
+        applyThroughCrashes(plan, survivor);
+
+        operator.recover(plan, 1);
+        assertAllHave(rowsWithout(20, 40));
+    }
+
+    private void applyThroughCrashes(Plan plan, VirtualNode node) {
+        for (int operations = 1; ; operations++) {
+            node.restore(node.disk().reopen());
+            node.disk().crashAfter(operations);
+            try {
+                operator.apply(plan, node.id().value());
+                node.restore(node.disk().reopen());
+                return;
+            } catch (SimulatedCrash crash) {
+                assertTrue(operations < 1_000);
+            }
+        }
+    }
+
+    /** As if the replica had taken the leader's base ahead of its log, and had stopped before the snapshot came. */
+    private void plantLeadersBase(VirtualNode behind) {
+        SimulatedDisk source = table.leader().disk();
+        Stream.concat(
+                        source.list(table.baseDirectory()).stream().map(table.baseDirectory()::resolve),
+                        Stream.of(DataDirectory.floorFile(CompactedTopic.DATA, table.groupId)))
+                .forEach(file -> behind.disk().plant(file, source.contents(file)));
+    }
+
+    @Test
+    @DisplayName("that is ahead of the survivor's log goes on from its end after a recovery")
+    void recoveredAheadOfLog() {
+        compact(3);
+        VirtualNode survivor = table.follower();
+        survivor.kill();
+        overwrite();
+        plantLeadersBase(survivor);
+        operator.stopAll();
+
+        Plan plan = operator.planFrom(survivor.id().value());
+        applyThroughCrashes(plan, survivor);
+        operator.recover(plan, survivor.id().value());
+
+        assertEquals(2 * KEYS, verdict(plan).nextOffset());
+        table.put("k1", "after");
+        table.awaitCompacted();
+        table.assertEqualTables();
+    }
+
+    @Test
+    @DisplayName("comes back with a backup of all nodes, as it was then")
+    void restored() {
+        compact(3);
+        operator.stopAll();
+        List<SimulatedDisk> backups = operator.backUp();
+        operator.startAll();
+        List<Row> before = rows;
+        overwrite();
+
+        operator.restore(backups);
+
+        table.await("all replicas to serve", () -> cluster.all().stream()
+                .allMatch(node -> VirtualCluster.localTail(node, TABLE) instanceof Result.Ok));
+        cluster.all().forEach(node -> assertEquals(before, table.rows(node)));
+    }
+
+    @Test
+    @DisplayName("that is ahead of its log in the newest backup is kept by a restore")
+    void restoredAheadOfLog() {
+        compact(3);
+        operator.stopAll();
+        List<SimulatedDisk> backups = new ArrayList<>(operator.backUp());
+        operator.startAll();
+        VirtualNode behind = table.follower();
+        behind.kill();
+        overwrite();
+        plantLeadersBase(behind);
+        backups.set(behind.id().value() - 1, behind.backup());
+        operator.stopAll();
+        // Only two nodes start, so the newer log wins.
+        VirtualNode other = cluster.node(behind.id().value() % 3 + 1);
+        for (VirtualNode node : List.of(behind, other)) {
+            node.restore(backups.get(node.id().value() - 1).copy(node.id().value()));
+            node.adopt();
+            node.start();
+        }
+
+        cluster.awaitReady();
+        cluster.run(10_000);
+        assertAllHave(rows);
+    }
+
+    @Test
+    @DisplayName("is taken back from set-aside with its log")
+    void takenBack() {
+        compact(3);
+        operator.stopAll();
+        
+        try (Journal journal = Journal.open(
+                cluster.node(2).disk(), CompactedTopic.DATA, LogStoreConfig.DEFAULT, Runnable::run, new WriteBuffer(4096))) {
+            journal.setAside(table.groupId);
+        }
+        assertEquals(List.of(), cluster.node(2).disk().list(table.baseDirectory()));
+
+        operator.recover(operator.planFrom(2), 2);
+
+        assertAllHave(rows);
+    }
+}
