@@ -9,9 +9,17 @@ import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
+import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.io.NioDisk;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.compaction.BaseFiles;
+import io.quorate.node.replication.sweep.PackLimits;
+import io.quorate.node.replication.sweep.PackStep;
+import io.quorate.node.replication.sweep.Step;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
@@ -26,6 +34,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -136,6 +145,102 @@ class LogVerbsTest {
         String after = cli.run("log", "verify", "node").out();
         assertTrue(after.contains("term 5, voted for node 3 · durable to 21") && !after.contains("journal ·"), after);
         assertTrue(cli.run("log", "dump", "node/groups/3", "--records").out().contains("k21"));
+    }
+
+    /** Gives group 3 a base in which "a" was replaced twice. Its log goes on from offset 6. */
+    private Path compact() {
+        List<StoredBatch> batches = List.of(keyed(0, "a", "b"), keyed(2, "c", "a", "d", "a"));
+        BaseFiles files = new BaseFiles(disk, directory.resolve("node"));
+        StepName name = new StepName(4, 1, 0xbeef);
+        PackStep.Source log = (offset, maxBytes) -> List.of(batches.get(offset < 2 ? 0 : 1));
+        try (Step step = new PackStep(files.shelfOf(3), name, log, 0, 6, PackLimits.DEFAULT);
+                DataDirectory data = DataDirectory.open(disk, directory.resolve("node"), "demo", 2, 0xabc);
+                LogStore store = open(data, 3)) {
+            while (!step.isDone()) {
+                step.work();
+            }
+            files.hold(3, step.applyTo(Manifest.NONE.successor(name, new EntryId(4, 30))));
+            store.resetTo(new Snapshot(new EntryId(4, 30), 6, Payload.EMPTY, Payload.EMPTY));
+            store.append(List.of(new LogEntry(
+                    new EntryId(4, 31),
+                    EntryType.RECORDS,
+                    6,
+                    1,
+                    0,
+                    keyed(6, "e").payload())));
+            store.force();
+        }
+        return files.shelfOf(3).pathOf(name + "-0.pack");
+    }
+
+    private static StoredBatch keyed(long offset, String... keys) {
+        RecordBatchBuilder batch = new RecordBatchBuilder(0);
+        for (String key : keys) {
+            batch.append(0, bytes(key), bytes("v"));
+        }
+        return new StoredBatch(offset, offset + keys.length, keys.length, 4, 0, Payload.wrap(batch.build(0, 0, 0)));
+    }
+
+    private List<String> dumpedKeys(String... more) {
+        List<String> arguments = new ArrayList<>(List.of("log", "dump", "node/groups/3", "--records"));
+        arguments.addAll(List.of(more));
+        return cli.run(arguments.toArray(String[]::new))
+                .out()
+                .lines()
+                .filter(line -> line.contains("\tkey "))
+                .map(line -> line.replaceAll("\t(\\d+)\t.*key \"(.)\".*", "$1$2"))
+                .toList();
+    }
+
+    @Test
+    @DisplayName(
+            "show the base of a compacted partition, and dump prints its records at their offsets before the log's")
+    void base() {
+        compact();
+
+        Ran ran = cli.run("log", "verify", "node", "--records");
+
+        assertEquals(0, ran.exitCode(), ran::toString);
+        assertTrue(ran.out().contains("base 4-1-000000000000beef · floor 6"), ran.out());
+        assertTrue(ran.out().contains("4-1-000000000000beef-0.pack\t1\t6\t4\t4\t0\t4096"), ran.out());
+        assertTrue(cli.run("log", "inspect", "node", "-o", "json").out().contains("\"floor\":6"));
+        assertEquals(List.of("1b", "2c", "4d", "5a", "6e"), dumpedKeys());
+        assertEquals(List.of("1b"), dumpedKeys("--limit", "1"));
+        assertEquals(List.of("6e"), dumpedKeys("--from", "31"));
+        assertTrue(
+                cli.run("log", "dump", "node/groups/3", "-o", "json").out().startsWith("{\"index\":null,\"term\":4"));
+    }
+
+    @Test
+    @DisplayName("verify and dump report a damaged pack, and inspect a missing one")
+    void damagedPack() throws IOException {
+        Path pack = compact();
+        byte[] bytes = Files.readAllBytes(pack);
+        bytes[100] ^= 1;
+        Files.write(pack, bytes);
+
+        Ran verified = cli.run("log", "verify", "node");
+        Ran dumped = cli.run("log", "dump", "node/groups/3");
+
+        assertEquals(List.of(3, 3), List.of(verified.exitCode(), dumped.exitCode()));
+        assertTrue(
+                verified.out().contains("damage: " + pack + " · position 0 · a block has a wrong CRC"), verified.out());
+        assertTrue(dumped.out().contains("unreadable: " + pack + " from offset 1 to 6"), dumped.out());
+        assertEquals(0, cli.run("log", "inspect", "node").exitCode());
+        Files.delete(pack);
+        assertEquals(3, cli.run("log", "inspect", "node").exitCode());
+    }
+
+    @Test
+    @DisplayName("report a lost manifest, and dump still prints the records of the packs")
+    void lostManifest() throws IOException {
+        Files.delete(compact().resolveSibling("4-1-000000000000beef.manifest"));
+
+        Ran ran = cli.run("log", "inspect", "node");
+
+        assertEquals(3, ran.exitCode());
+        assertTrue(ran.out().contains("no intact manifest lists the records before offset 6"), ran.out());
+        assertEquals(List.of("1b", "2c", "4d", "5a", "6e"), dumpedKeys());
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Prints a report on each group, one after another. */
 abstract class AbstractReportVerb extends AbstractLogVerb {
@@ -21,6 +22,8 @@ abstract class AbstractReportVerb extends AbstractLogVerb {
     }
 
     abstract LogReport report(LogInspection log, LogInspection.Progress progress) throws IOException;
+
+    abstract BaseReport.Depth depth();
 
     @Override
     final int look(DirectoryInspection found) throws IOException {
@@ -35,11 +38,18 @@ abstract class AbstractReportVerb extends AbstractLogVerb {
         if (found.owner().isPresent()) {
             for (long group : groups) {
                 LogReport report = report(found.group(group));
-                damaged += report.isDamaged() ? 1 : 0;
+                Optional<BaseReport> base = baseOf(found, report);
+                boolean isDamaged = report.isDamaged()
+                        || base.filter(its -> !its.findings().isEmpty()).isPresent();
+                damaged += isDamaged ? 1 : 0;
                 if (json) {
-                    documents.add(ReportJson.of(report));
+                    Map<String, Object> document = ReportJson.of(report);
+                    document.put("damaged", isDamaged);
+                    base.ifPresent(its -> document.put("base", its.json()));
+                    documents.add(document);
                 } else {
                     text.print(report);
+                    base.ifPresent(text::print);
                 }
             }
         }
@@ -58,6 +68,17 @@ abstract class AbstractReportVerb extends AbstractLogVerb {
     private LogReport report(LogInspection log) throws IOException {
         try (FileProgress progress = new FileProgress(terminal())) {
             return report(log, progress::at);
+        }
+    }
+
+    private Optional<BaseReport> baseOf(DirectoryInspection found, LogReport log) {
+        long startOffset = log.segments().stream()
+                .filter(segment -> segment.state() != LogReport.SegmentState.TRIMMED)
+                .mapToLong(segment -> Math.max(0, segment.firstOffset()))
+                .findFirst()
+                .orElse(0);
+        try (FileProgress progress = new FileProgress(terminal())) {
+            return BaseReport.of(found.root(), log.group(), startOffset, depth(), progress::at);
         }
     }
 

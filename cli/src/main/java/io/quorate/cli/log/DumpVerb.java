@@ -7,6 +7,7 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.logstore.DirectoryInspection;
 import io.quorate.logstore.LogInspection;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -17,6 +18,7 @@ import picocli.CommandLine.Option;
         header = "Print the entries of one group's log.",
         description = {
             "One line each: index, term, type, first offset, records, timestamp, position, payload bytes, checksum, state.",
+            "The packed batches of a compacted topic come first, unless --from is given. They have no index.",
             "Without --records payloads are not read. Exit code 3 if an entry is damaged or missing."
         })
 final class DumpVerb extends AbstractLogVerb {
@@ -65,9 +67,31 @@ final class DumpVerb extends AbstractLogVerb {
         }
         LogInspection log = found.group(groups.get(0));
         EntryPrinter printer = new EntryPrinter(terminal(), format(), records, limit == null ? Long.MAX_VALUE : limit);
-        if (limit == null || limit > 0) {
+        if ((limit == null || limit > 0) && (from > 1 || printBase(found, log, printer))) {
             log.entries(from, to == null ? Long.MAX_VALUE : to, records, printer);
         }
         return printer.sawDamage() ? ExitCode.UNHEALTHY : ExitCode.OK;
+    }
+
+    /** Prints the batches before the log's first entry, so each record appears once. Returns whether to go on. */
+    private static boolean printBase(DirectoryInspection found, LogInspection log, EntryPrinter printer)
+            throws IOException {
+        long[] logStart = {Long.MAX_VALUE};
+        log.entries(1, Long.MAX_VALUE, false, new LogInspection.EntryVisitor() {
+            @Override
+            public boolean onEntry(LogInspection.StoredEntry entry) {
+                logStart[0] = entry.baseOffset();
+                return false;
+            }
+
+            @Override
+            public boolean onUnreadable(Path file, long position, long end) {
+                return true;
+            }
+        });
+        return BaseReport.of(
+                        found.root(), log.group(), logStart[0], BaseReport.Depth.MANIFEST, LogInspection.Progress.NONE)
+                .map(base -> printer.printBase(base, logStart[0]))
+                .orElse(true);
     }
 }

@@ -7,6 +7,9 @@ import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.TextBytes;
 import io.quorate.logstore.LogInspection.EntryVisitor;
 import io.quorate.logstore.LogInspection.StoredEntry;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.Salvage;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
@@ -21,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Prints entries while they are read: one line each, followed by their records, or one JSON object per line. */
 final class EntryPrinter implements EntryVisitor {
@@ -54,7 +58,7 @@ final class EntryPrinter implements EntryVisitor {
             printText(entry);
         }
         if (records && entry.typeCode() == EntryType.RECORDS.code()) {
-            entry.payload().ifPresent(payload -> printRecords(entry, payload));
+            entry.payload().ifPresent(payload -> printRecords(entry.index(), entry.baseOffset(), 0, payload));
         }
         return ++printed < limit;
     }
@@ -71,10 +75,72 @@ final class EntryPrinter implements EntryVisitor {
         return true;
     }
 
-    private void printText(StoredEntry entry) {
+    /** Prints the batches that start before an offset. Returns whether the limit allows more. */
+    boolean printBase(BaseReport base, long toOffset) {
+        sawDamage |= base.held().isLost();
+        for (Pack pack : base.packs()) {
+            Path file = base.shelf().pathOf(pack.name());
+            if (printed < limit && pack.baseOffset() < toOffset) {
+                Salvage.walk(base.shelf(), pack, new Salvage.Visitor() {
+                    @Override
+                    public boolean onBatch(StoredBatch batch) {
+                        return batch.baseOffset() < toOffset && printPacked(file, batch);
+                    }
+
+                    @Override
+                    public void onLost(long from, long to) {
+                        sawDamage = true;
+                        terminal.println(
+                                format == OutputFormat.JSON
+                                        ? Json.write(Json.object(
+                                                "file",
+                                                file.toString(),
+                                                "unreadableFromOffset",
+                                                from,
+                                                "unreadableToOffset",
+                                                to))
+                                        : "unreadable: " + file + " from offset " + from + " to " + to);
+                    }
+                });
+            }
+        }
+        return printed < limit;
+    }
+
+    private boolean printPacked(Path file, StoredBatch batch) {
+        if (format == OutputFormat.JSON) {
+            terminal.println(Json.write(Json.object(
+                    "index", null,
+                    "term", batch.generation(),
+                    "type", EntryType.RECORDS.name(),
+                    "baseOffset", batch.baseOffset(),
+                    "nextOffset", batch.nextOffset(),
+                    "recordCount", batch.recordCount(),
+                    "timestampMs", batch.appendTimeMillis(),
+                    "file", file.toString(),
+                    "payloadBytes", batch.payload().size(),
+                    "damaged", false)));
+        } else {
+            printColumns();
+            terminal.println("-\t" + batch.generation() + "\t" + EntryType.RECORDS + "\t" + batch.baseOffset() + "\t"
+                    + batch.recordCount() + "\t" + Instant.ofEpochMilli(batch.appendTimeMillis()) + "\t-\t"
+                    + batch.payload().size() + "\t-\tverified,packed");
+        }
+        if (records) {
+            int holes = (int) (batch.nextOffset() - batch.baseOffset() - batch.recordCount());
+            printRecords(null, batch.baseOffset(), holes, batch.payload());
+        }
+        return ++printed < limit;
+    }
+
+    private void printColumns() {
         if (format == OutputFormat.TABLE && printed == 0) {
             terminal.println(HEADER);
         }
+    }
+
+    private void printText(StoredEntry entry) {
+        printColumns();
         terminal.println(String.join(
                 "\t",
                 String.valueOf(entry.index()),
@@ -94,32 +160,34 @@ final class EntryPrinter implements EntryVisitor {
         return (!entry.isIntact() ? "damaged" : records ? "verified" : "unverified") + start;
     }
 
-    /** Prints the records of a batch, up to the first one that cannot be read. */
-    private void printRecords(StoredEntry entry, Payload payload) {
+    /** Prints the records of a batch, up to the first one that cannot be read. A packed batch has no index. */
+    private void printRecords(@Nullable Long index, long baseOffset, int holes, Payload payload) {
         try {
-            RecordBatch batch = RecordBatch.of(payload.array(), payload.arrayOffset(), payload.size());
-            printHeader(entry, batch);
+            RecordBatch batch =
+                    RecordBatch.at(baseOffset, holes, payload.array(), payload.arrayOffset(), payload.size());
+            printHeader(index, batch);
             RecordCursor cursor = batch.cursor();
-            for (long offset = entry.baseOffset(); cursor.next(); offset++) {
+            while (cursor.next()) {
+                long offset = cursor.offset();
                 terminal.println(format == OutputFormat.JSON ? recordJson(offset, cursor) : recordLine(offset, cursor));
             }
         } catch (InvalidBatchException e) {
             sawDamage = true;
             terminal.println(
                     format == OutputFormat.JSON
-                            ? Json.write(Json.object("index", entry.index(), "invalidBatch", e.getMessage()))
+                            ? Json.write(Json.object("index", index, "invalidBatch", e.getMessage()))
                             : "\tinvalid batch: " + e.getMessage());
         }
     }
 
-    private void printHeader(StoredEntry entry, RecordBatch batch) {
+    private void printHeader(@Nullable Long index, RecordBatch batch) {
         BatchHeader header = batch.header();
         String producer = Long.toHexString(header.producerId());
         terminal.println(
                 format == OutputFormat.JSON
                         ? Json.write(Json.object(
                                 "index",
-                                entry.index(),
+                                index,
                                 "producerId",
                                 producer,
                                 "producerEpoch",

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "inspect",
-        header = "Show owner, term and vote, segments and snapshots of a data directory.",
+        header = "Show owner, term and vote, segments, snapshots and packs of a data directory.",
         description = {
             "Reads the same files as a start of the node. It reads only headers and sidecars of sealed segments; verify reads all.",
             "Exit code 3 if there is damage, 5 if the node is running."
@@ -36,6 +36,11 @@ public final class InspectVerb extends AbstractReportVerb {
     private static InspectVerb of(CliContext context, Path directory) {
         return CommandLine.populateCommand(
                 new InspectVerb(context), directory.toAbsolutePath().toString());
+    }
+
+    @Override
+    BaseReport.Depth depth() {
+        return BaseReport.Depth.MANIFEST;
     }
 
     @Override

@@ -67,6 +67,12 @@ final class ReportText {
         terminal.println("next start: " + nextStart(report));
     }
 
+    void print(BaseReport base) {
+        terminal.println(base.headline());
+        format.print(terminal, base.table());
+        base.findings().forEach(this::print);
+    }
+
     private static String nextStart(LogReport report) {
         Optional<String> refusal = report.nextStart().refusal();
         if (refusal.isPresent()) {

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
         name = "verify",
         header = "Read all files, and report damage.",
         description = {
-            "Checks every entry, every sidecar, term and vote, every snapshot and the journal. Repairs nothing.",
+            "Checks every entry, every sidecar, term and vote, every snapshot, every pack and the journal. Repairs nothing.",
             "Exit code 3 if there is damage, 5 if the node is running. Normal traces of a crash are not damage."
         })
 final class VerifyVerb extends AbstractReportVerb {
@@ -23,6 +23,11 @@ final class VerifyVerb extends AbstractReportVerb {
 
     VerifyVerb(CliContext context) {
         super(context);
+    }
+
+    @Override
+    BaseReport.Depth depth() {
+        return records ? BaseReport.Depth.RECORDS : BaseReport.Depth.ALL_BYTES;
     }
 
     @Override

@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.Journal;
+import io.quorate.logstore.LogStoreConfig;
+import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.LostRecords;
-import io.quorate.node.api.Marks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.CompactedTopic.Row;
@@ -32,9 +34,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import io.quorate.logstore.Journal;
-import io.quorate.logstore.LogStoreConfig;
-import io.quorate.logstore.WriteBuffer;
 
 @DisplayName("The base of a compacted partition")
 class BaseDamageTest {
@@ -74,10 +73,9 @@ class BaseDamageTest {
     }
 
     private Path manifestFile() {
-        return table.baseDirectory().resolve(table.base(table.leader()).manifest().file().name());
+        return table.baseDirectory()
+                .resolve(table.base(table.leader()).manifest().file().name());
     }
-
-    
 
     private static void rot(List<VirtualNode> nodes, Path file, int position) {
         nodes.forEach(node -> node.disk().corrupt(file, position, 0xff));
@@ -91,7 +89,8 @@ class BaseDamageTest {
     }
 
     private void awaitFailedRepairs() {
-        table.await("the damage to be found", () -> cluster.running().stream().noneMatch(node -> table.base(node).isWhole()));
+        table.await("the damage to be found", () -> cluster.running().stream()
+                .noneMatch(node -> table.base(node).isWhole()));
         cluster.run(20_000);
     }
 
@@ -130,7 +129,10 @@ class BaseDamageTest {
     }
 
     private Plan.Group verdict(Plan plan) {
-        return plan.groups().stream().filter(group -> group.name().groupId() == table.groupId).findFirst().orElseThrow();
+        return plan.groups().stream()
+                .filter(group -> group.name().groupId() == table.groupId)
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test
@@ -155,7 +157,8 @@ class BaseDamageTest {
         byte[] intact = table.leader().disk().contents(file);
 
         table.follower().kill();
-        cluster.running().forEach(node -> rot(List.of(node), file, EARLY + node.id().value() * BLOCK));
+        cluster.running()
+                .forEach(node -> rot(List.of(node), file, EARLY + node.id().value() * BLOCK));
 
         awaitIntact(file, intact);
     }
@@ -188,7 +191,9 @@ class BaseDamageTest {
         awaitFailedRepairs();
 
         assertRefused("node " + away.id().value() + " has not answered", acceptLoss(table.leader()));
-        assertEquals(new LostRecords(60, 80), valueOf(acceptLoss(table.leader(), away.id().value())));
+        assertEquals(
+                new LostRecords(60, 80),
+                valueOf(acceptLoss(table.leader(), away.id().value())));
 
         assertAllHave(rowsWithout(60, 80));
     }
@@ -198,7 +203,9 @@ class BaseDamageTest {
     void damagedIndex() {
         compact(1);
         table.put("more", "x".repeat(3 * BLOCK));
-        table.put(IntStream.range(0, 400).boxed().collect(Collectors.toMap(i -> "n" + i, i -> "v", (a, b) -> a, TreeMap::new)));
+        table.put(IntStream.range(0, 400)
+                .boxed()
+                .collect(Collectors.toMap(i -> "n" + i, i -> "v", (a, b) -> a, TreeMap::new)));
         table.awaitCompacted();
         rows = table.rows(table.leader());
         List<Pack> packs = table.base(table.leader()).manifest().packs();
@@ -261,7 +268,8 @@ class BaseDamageTest {
     }
 
     @Test
-    @DisplayName("is named as damaged by the plan if the only survivor has rot, and keeps the rest through any power failure")
+    @DisplayName(
+            "is named as damaged by the plan if the only survivor has rot, and keeps the rest through any power failure")
     void recoveredWithDamage() {
         compact(3);
         Path file = packFile();
@@ -370,9 +378,13 @@ class BaseDamageTest {
     void takenBack() {
         compact(3);
         operator.stopAll();
-        
+
         try (Journal journal = Journal.open(
-                cluster.node(2).disk(), CompactedTopic.DATA, LogStoreConfig.DEFAULT, Runnable::run, new WriteBuffer(4096))) {
+                cluster.node(2).disk(),
+                CompactedTopic.DATA,
+                LogStoreConfig.DEFAULT,
+                Runnable::run,
+                new WriteBuffer(4096))) {
             journal.setAside(table.groupId);
         }
         assertEquals(List.of(), cluster.node(2).disk().list(table.baseDirectory()));

@@ -14,6 +14,8 @@ import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.LifeCodec;
+import io.quorate.node.replication.compaction.BaseFiles;
+import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.seam.Life;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
@@ -21,8 +23,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import io.quorate.node.replication.compaction.BaseFiles;
-import io.quorate.node.replication.hosting.GroupDirectories;
 
 /**
  * Records an operator's promise that a copied or restored data directory is the newest one. Nodes cannot check this
@@ -110,7 +110,8 @@ public final class Adoption {
         withBase.retainAll(node.groups(read));
         for (long group : withBase) {
             try (LogStore store = node.dryRun(read, group)) {
-                if (store.damage().isEmpty() && StoredBase.of(node.disk(), node.root(), group, store).isAheadOf(store)) {
+                if (store.damage().isEmpty()
+                        && StoredBase.of(node.disk(), node.root(), group, store).isAheadOf(store)) {
                     behind.add(group);
                 }
             } catch (CorruptLogException unusable) {

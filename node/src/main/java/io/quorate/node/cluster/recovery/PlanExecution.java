@@ -9,7 +9,6 @@ import io.quorate.internal.v1.SurveyedPeer;
 import io.quorate.internal.v1.SurvivorReport;
 import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
-import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.LifeCodec;
@@ -19,7 +18,6 @@ import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.replication.hosting.LogTenure;
 import io.quorate.node.replication.partition.Doubt;
-import io.quorate.node.seam.FileRoom;
 import io.quorate.node.seam.Life;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.EntryId;
@@ -117,7 +115,9 @@ final class PlanExecution {
             restarted.values().stream()
                     .filter(group -> group.getSetAsideNumber() != 0)
                     .forEach(group -> journal.takeBack(
-                            group.getGroupId(), node.setAside(group.getGroupId(), group.getSetAsideNumber()), StoppedNode.CONFIG));
+                            group.getGroupId(),
+                            node.setAside(group.getGroupId(), group.getSetAsideNumber()),
+                            StoppedNode.CONFIG));
             restarted.values().forEach(group -> restart(logs, group));
         }
         writePeers();
@@ -141,7 +141,8 @@ final class PlanExecution {
             if (group.getDamaged()) {
                 DamagedEntries.giveUp(store);
             }
-            StoredBase base = StoredBase.of(node.disk(), node.root(), group.getGroupId(), store).verified();
+            StoredBase base = StoredBase.of(node.disk(), node.root(), group.getGroupId(), store)
+                    .verified();
             if (base.catchUp(store, group.getDamaged())) {
                 base.fitTo(store, life.id());
             }

@@ -5,6 +5,7 @@ import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.DirectoryInspection;
 import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
+import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.LostStateException;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.StoreIdentity;
@@ -15,6 +16,7 @@ import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.LifeFile;
 import io.quorate.node.replication.hosting.GroupDirectories;
+import io.quorate.node.seam.FileRoom;
 import io.quorate.raft.log.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,8 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import io.quorate.logstore.LogStoreConfig;
-import io.quorate.node.seam.FileRoom;
 
 /** The locked data directory of a node that does not run. Blocks. */
 record StoppedNode(Disk disk, DataDirectory directory, String clusterId, NodeId id) implements AutoCloseable {

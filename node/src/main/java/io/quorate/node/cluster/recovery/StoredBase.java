@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.recovery;
 
+import io.quorate.internal.v1.SurveyedLog;
 import io.quorate.logstore.LogInspection;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.Snapshot;
+import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
 import io.quorate.node.replication.base.Base;
 import io.quorate.node.replication.base.DamagedBaseException;
@@ -12,6 +14,7 @@ import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.Salvage;
 import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.compaction.BaseFiles;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.HardState;
@@ -20,9 +23,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import io.quorate.logstore.StorageException;
-import io.quorate.node.replication.compaction.BaseFiles;
-import io.quorate.internal.v1.SurveyedLog;
 
 /**
  * The base of one log in the directory of a stopped node. A log that goes on alone needs a base that is whole, and that
@@ -38,8 +38,9 @@ record StoredBase(BaseFiles files, long groupId, HeldBase held) {
     /** Reads every byte. */
     StoredBase verified() {
         HeldBase found = held;
-        for (DamagedBaseException damage :
-                held.base().map(base -> base.findDamage(LogInspection.Progress.NONE)).orElse(List.of())) {
+        for (DamagedBaseException damage : held.base()
+                .map(base -> base.findDamage(LogInspection.Progress.NONE))
+                .orElse(List.of())) {
             found = found.withDamaged(damage.fileName());
         }
         return new StoredBase(files, groupId, found);
@@ -63,14 +64,17 @@ record StoredBase(BaseFiles files, long groupId, HeldBase held) {
                 log.setLastIndex(end.index()).setLastTerm(end.term());
             }
             log.setNextOffset(Math.min(offset, log.getNextOffset()));
-            log.setDamage(log.getDamage() + (log.getDamage().isEmpty() ? "" : "; ") + files.shelfOf(groupId).directory() + ": "
+            log.setDamage(log.getDamage() + (log.getDamage().isEmpty() ? "" : "; ")
+                    + files.shelfOf(groupId).directory() + ": "
                     + (held.isLost() ? "the manifest is lost" : "damage in " + String.join(", ", held.damagedFiles())));
         });
     }
 
     private EntryId floorEntry(LogStore store) {
         EntryId entry = held.manifest().floorEntry();
-        return entry.index() > 0 && has(store, entry) ? entry : store.recovered().terms().before();
+        return entry.index() > 0 && has(store, entry)
+                ? entry
+                : store.recovered().terms().before();
     }
 
     private static boolean has(LogStore store, EntryId entry) {
@@ -92,7 +96,8 @@ record StoredBase(BaseFiles files, long groupId, HeldBase held) {
      * @return false if the log is behind, and the snapshot is damaged
      */
     boolean catchUp(LogStore store, boolean hasGuessedTerms) {
-        if (store.recovered().nextOffset() >= held.floor() && (hasGuessedTerms || has(store, held.manifest().floorEntry()))) {
+        if (store.recovered().nextOffset() >= held.floor()
+                && (hasGuessedTerms || has(store, held.manifest().floorEntry()))) {
             return true;
         }
         Optional<Snapshot> snapshot;
@@ -127,10 +132,16 @@ record StoredBase(BaseFiles files, long groupId, HeldBase held) {
         Shelf shelf = files.shelfOf(groupId);
         StepName name = Salvage.nextName(shelf, 0, random);
         Salvage salvage = new Salvage(shelf, name, LossMarker::at);
-        EntryId last = held.isLost() || isAheadOf(store) ? floorEntry(store) : held.manifest().lastEntry();
+        EntryId last = held.isLost() || isAheadOf(store)
+                ? floorEntry(store)
+                : held.manifest().lastEntry();
         StoredBase found = held.isLost()
-                ? new StoredBase(files, groupId, HeldBase.of(new Base(shelf, salvage.rebuild(held.floor(), last)))).verified()
+                ? new StoredBase(files, groupId, HeldBase.of(new Base(shelf, salvage.rebuild(held.floor(), last))))
+                        .verified()
                 : this;
-        files.hold(groupId, salvage.without(found.held.damagedFiles(), found.held.manifest()).successor(name, last));
+        files.hold(
+                groupId,
+                salvage.without(found.held.damagedFiles(), found.held.manifest())
+                        .successor(name, last));
     }
 }

@@ -144,7 +144,9 @@ final class Survey {
             SurveyedLog.Builder log = intactPart(store, Optional.empty());
             boolean isNewer = log.getLastTerm() > best.getLastTerm()
                     || log.getLastTerm() == best.getLastTerm() && log.getLastIndex() > best.getLastIndex();
-            if (!isNewer || DamagedEntries.find(store).isPresent() || base.verified().damagedOffset().isPresent()) {
+            if (!isNewer
+                    || DamagedEntries.find(store).isPresent()
+                    || base.verified().damagedOffset().isPresent()) {
                 return Optional.empty();
             }
             addContents(groupId, GroupLog.of(store), log);
@@ -182,7 +184,8 @@ final class Survey {
             // After a lost change, later ones would give their topics the logs of others.
             return unusable(damage.get().asException());
         }
-        StoredBase base = StoredBase.of(node.disk(), node.root(), groupId, store).verified();
+        StoredBase base =
+                StoredBase.of(node.disk(), node.root(), groupId, store).verified();
         if (damage.isEmpty() && !base.catchUp(store, base.damagedOffset().isPresent())) {
             return unusable(base.unreached());
         }

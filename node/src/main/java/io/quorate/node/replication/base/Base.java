@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.base;
 
+import io.quorate.logstore.LogInspection;
 import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.Payload;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.ArrayList;
-import io.quorate.logstore.LogInspection;
 
 /**
  * The records of a partition below the start of its Raft log: a manifest, and the packs that it names. Every read
@@ -84,7 +84,8 @@ public record Base(Shelf shelf, Manifest manifest) {
             try {
                 for (long position = 0; position < file.bytes(); ) {
                     progress.at(shelf.pathOf(file.name()), position, file.bytes());
-                    position += FileCopy.readPiece(shelf, file, position, PIECE_BYTES).size();
+                    position += FileCopy.readPiece(shelf, file, position, PIECE_BYTES)
+                            .size();
                 }
             } catch (DamagedBaseException damage) {
                 found.add(damage);

@@ -72,7 +72,9 @@ public final class Salvage {
             }
         }
         Manifest whole = manifest.withPacks(packs, manifest.floor());
-        return manifest.snapshot().filter(file -> damagedFiles.contains(file.name())).isPresent()
+        return manifest.snapshot()
+                        .filter(file -> damagedFiles.contains(file.name()))
+                        .isPresent()
                 ? whole.withoutSnapshot()
                 : whole;
     }
@@ -110,7 +112,8 @@ public final class Salvage {
                 unlessDamaged(() -> {
                             try (BlockReader reader = new BlockReader(shelf, file)) {
                                 long position = Pack.positionOfRow(Math.max(Blocks.BYTES, reader.fileBytes()));
-                                return Pack.read(reader.content(position, Pack.ROW_BYTES, 0).asReadOnlyBuffer());
+                                return Pack.read(reader.content(position, Pack.ROW_BYTES, 0)
+                                        .asReadOnlyBuffer());
                             }
                         })
                         .filter(pack -> pack.name().equals(file))
@@ -124,12 +127,14 @@ public final class Salvage {
     /** Reads what is intact of a pack. After a damaged header it goes on at the next mark. */
     public static void walk(Shelf shelf, Pack pack, Visitor visitor) {
         long offset = pack.baseOffset();
-        try (PackReader reader = unlessDamaged(() -> new PackReader(shelf, pack)).orElse(null)) {
+        try (PackReader reader =
+                unlessDamaged(() -> new PackReader(shelf, pack)).orElse(null)) {
             boolean isLost = false;
             for (long position = Blocks.HEAD_BYTES; reader != null && position < pack.batchBytes(); ) {
                 long at = position;
                 Optional<PackReader.Header> header = unlessDamaged(() -> reader.header(at, 0));
-                StoredBatch batch = header.flatMap(found -> unlessDamaged(() -> reader.batch(found))).orElse(null);
+                StoredBatch batch = header.flatMap(found -> unlessDamaged(() -> reader.batch(found)))
+                        .orElse(null);
                 position = header.map(PackReader.Header::end).orElseGet(() -> markAfter(reader, pack, at));
                 if (batch != null) {
                     if (isLost) {
@@ -150,7 +155,8 @@ public final class Salvage {
 
     private static long markAfter(PackReader reader, Pack pack, long position) {
         return IntStream.range(0, pack.marks())
-                .mapToLong(number -> unlessDamaged(() -> reader.mark(number).position()).orElse(0L))
+                .mapToLong(number ->
+                        unlessDamaged(() -> reader.mark(number).position()).orElse(0L))
                 .filter(mark -> mark > position)
                 .findFirst()
                 .orElse(pack.batchBytes());
@@ -199,7 +205,8 @@ public final class Salvage {
             writeMarker();
             OpenBatch open = OpenBatch.of(batch);
             BitSet wanted = new BitSet();
-            open.forEach(record -> wanted.set(record.index(), record.offset() >= fromOffset && record.offset() < toOffset));
+            open.forEach(
+                    record -> wanted.set(record.index(), record.offset() >= fromOffset && record.offset() < toOffset));
             if (open.isDecodable() || (batch.baseOffset() >= fromOffset && batch.nextOffset() <= toOffset)) {
                 open.keep(wanted).forEach(this::write);
             }

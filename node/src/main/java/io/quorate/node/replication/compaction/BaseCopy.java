@@ -24,10 +24,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.util.function.Supplier;
 
 /**
  * Copies the base of another member, and makes the replica hold it. It also replaces damaged files.
@@ -250,7 +250,8 @@ final class BaseCopy {
     private void nextPiece(FileCopy copy) {
         asked = 0;
         answered.clear();
-        if (local.isInUse() && replica.base().damagedFiles().contains(wanted.element().name())) {
+        if (local.isInUse()
+                && replica.base().damagedFiles().contains(wanted.element().name())) {
             write(copy, () -> copy.addOwn(node.limits.pieceBytes()), () -> askForPiece(copy));
         } else {
             askForPiece(copy);
@@ -265,10 +266,14 @@ final class BaseCopy {
             listener.onNobodySent(name, new TreeSet<>(answered));
             fail("no member has sent " + name);
         } else {
-            ask(peers.element(), name, copy.position(), piece -> write(copy, () -> copy.add(piece), () -> {
-                peers.add(peers.remove());
-                askForPiece(copy);
-            }));
+            ask(
+                    peers.element(),
+                    name,
+                    copy.position(),
+                    piece -> write(copy, () -> copy.add(piece), () -> {
+                        peers.add(peers.remove());
+                        askForPiece(copy);
+                    }));
         }
     }
 

@@ -5,6 +5,8 @@ import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.api.Compaction;
 import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.api.CompactionStatus.Obstacle;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.Result;
 import io.quorate.node.replication.base.BaseFile;
 import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.base.FileCopy;
@@ -31,8 +33,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import io.quorate.node.api.Result;
-import io.quorate.node.api.LostRecords;
 
 /**
  * Keeps the base of one replica equal to its group's. Only a compacted partition, or one with a base, has a keeper.

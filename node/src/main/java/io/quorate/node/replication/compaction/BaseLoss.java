@@ -3,8 +3,8 @@ package io.quorate.node.replication.compaction;
 
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.LostRecords;
-import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.base.Manifest;

@@ -4,7 +4,9 @@ package io.quorate.node.replication.hosting;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Compaction;
 import io.quorate.node.api.CompactionStatus;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.compaction.BaseKeeper;
@@ -16,11 +18,9 @@ import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import io.quorate.node.api.Result;
-import io.quorate.node.api.LostRecords;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Hosts the replica of a partition with records, and the keeper of its base. */
 final class HostedPartition implements HostedReplica {

@@ -3,7 +3,9 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.CompactionStatus;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
@@ -14,11 +16,9 @@ import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
 import java.util.Optional;
-import java.util.function.Function;
-import io.quorate.node.api.Result;
-import io.quorate.node.api.LostRecords;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** A replica as {@link LocalReplicas} drives it, whether its log holds records or the commands of a coordinator. */
 public interface HostedReplica {

@@ -5,6 +5,10 @@ import io.quorate.logstore.Scrub;
 import io.quorate.logstore.ScrubStep;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ClusterView.ScrubView;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.BaseFile;
+import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.base.FileCopy;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.GroupCommit;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -17,10 +21,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import io.quorate.node.replication.base.Base;
-import io.quorate.node.replication.base.BaseFile;
-import io.quorate.node.replication.base.FileCopy;
-import io.quorate.node.replication.base.DamagedBaseException;
 
 /**
  * Reads the sealed segments and the bases of all logs of a node at intervals. This finds damage while the peers still have good
@@ -127,7 +127,10 @@ public final class Scrubber {
 
         List<Replica> all = replicas.get();
         // A log without a sealed segment or a base is done at once.
-        all.stream().filter(replica -> replica.store().segments().size() > 1 || replica.base().floor() > 0).forEach(toDo::add);
+        all.stream()
+                .filter(replica ->
+                        replica.store().segments().size() > 1 || replica.base().floor() > 0)
+                .forEach(toDo::add);
         passLogsInAll = all.size();
         passLogs = all.size() - toDo.size();
         nextLog();
@@ -192,7 +195,9 @@ public final class Scrubber {
         replica.health().checkForDamage();
         step.verified().ifPresent(replica.health()::onVerified);
         if (step.passDone()) {
-            replica.base().base().ifPresent(base -> baseFiles.addAll(base.manifest().allFiles()));
+            replica.base()
+                    .base()
+                    .ifPresent(base -> baseFiles.addAll(base.manifest().allFiles()));
             basePosition = 0;
         }
         goOn(step.passDone() && baseFiles.isEmpty(), pauseNanos);
@@ -218,7 +223,8 @@ public final class Scrubber {
         replica.access()
                 .offload(
                         backgroundExecutor,
-                        log -> FileCopy.readPiece(base.shelf(), file, position, ScrubPace.STEP_BYTES).size(),
+                        log -> FileCopy.readPiece(base.shelf(), file, position, ScrubPace.STEP_BYTES)
+                                .size(),
                         bytes -> onBaseStep(replica, bytes, position + bytes == file.bytes()),
                         fault -> {
                             if (fault instanceof DamagedBaseException damage) {

@@ -55,11 +55,19 @@ class SalvageTest {
 
             long from = attempt.firstLostOffset();
             long to = attempt.nextLostOffset();
-            assertEquals(LongStream.range(0, 200).filter(at -> at < from || at >= to).boxed().toList(), kept);
+            assertEquals(
+                    LongStream.range(0, 200)
+                            .filter(at -> at < from || at >= to)
+                            .boxed()
+                            .toList(),
+                    kept);
             assertTrue(to - from <= 55, from + " to " + to);
             assertEquals(
                     from == to ? List.of() : List.of(to - 1),
-                    builder.batches().stream().filter(LossMarker::isOne).map(StoredBatch::baseOffset).toList());
+                    builder.batches().stream()
+                            .filter(LossMarker::isOne)
+                            .map(StoredBatch::baseOffset)
+                            .toList());
         }
     }
 
