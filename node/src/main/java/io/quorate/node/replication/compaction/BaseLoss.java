@@ -106,7 +106,8 @@ final class BaseLoss {
             Optional<PeerMessage.BaseStatus> status = members.statusOf(member);
             if (gone.contains(peer.value())) {
                 continue;
-            } else if (status.isEmpty() || !(held.isLost() || lackedBy.contains(peer))) {
+            }
+            if (status.isEmpty() || !(held.isLost() || lackedBy.contains(peer))) {
                 return Optional.of("node " + peer.value() + " has not answered, and may have the records");
             } else if (BaseKeeper.isWhole(status.get())) {
                 return Optional.of("node " + peer.value() + " has the records, and the repair goes on from there");
