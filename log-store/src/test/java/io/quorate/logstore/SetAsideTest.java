@@ -4,6 +4,7 @@ package io.quorate.logstore;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.NioDisk;
@@ -88,6 +89,40 @@ class SetAsideTest {
                 assertEquals(List.of(), entriesIn(next, ROOT));
             }
         }
+    }
+
+    @Test
+    @DisplayName("takes its base and its floor along, and back again, wherever the power fails")
+    void withBase() {
+        Path kept = ROOT.resolve("set-aside/group-7-1");
+        for (int operation = 1; ; operation++) {
+            SimulatedDisk disk = new SimulatedDisk(operation);
+            Journal journal = withLog(disk, ROOT);
+            baseFiles(ROOT).forEach(file -> disk.plant(file, new byte[] {1}));
+            disk.crashAfter(operation);
+            boolean isAside = false;
+            try {
+                journal.setAside(7);
+                isAside = true;
+                assertTrue(baseFiles(kept).stream().allMatch(disk::exists));
+                assertTrue(baseFiles(ROOT).stream().noneMatch(disk::exists));
+                journal.takeBack(7, kept, JournaledLogs.SMALL);
+                return;
+            } catch (SimulatedCrash expected) {
+                SimulatedDisk next = disk.reopen();
+                Journal again = open(next, ROOT);
+                if (!isAside) {
+                    again.setAside(7);
+                }
+                again.takeBack(7, kept, JournaledLogs.SMALL);
+                assertTrue(baseFiles(ROOT).stream().allMatch(next::exists), "at operation " + operation);
+                assertEquals(ENTRIES, entriesIn(next, ROOT));
+            }
+        }
+    }
+
+    private static List<Path> baseFiles(Path root) {
+        return List.of(DataDirectory.baseDirectory(root, 7).resolve("pack"), DataDirectory.floorFile(root, 7));
     }
 
     @Test

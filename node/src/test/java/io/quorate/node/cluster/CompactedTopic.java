@@ -124,6 +124,17 @@ final class CompactedTopic {
         put(java.util.Collections.singletonMap(key, value));
     }
 
+    /** Returns a task that makes the expected table what it is now, for a cluster that goes back to a backup. */
+    Runnable rememberTable() {
+        Map<String, String> saved = new TreeMap<>(model);
+        long savedOffset = nextOffset;
+        return () -> {
+            model.clear();
+            model.putAll(saved);
+            nextOffset = savedOffset;
+        };
+    }
+
     /** Gives the keys "k0" and up a new value of 1 kB, this many times. */
     void overwrite(int keys, int times) {
         for (int time = 0; time < times; time++) {

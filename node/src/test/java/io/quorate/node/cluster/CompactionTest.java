@@ -125,6 +125,28 @@ class CompactionTest {
     }
 
     @Test
+    @DisplayName("also keeps records for a minimum lag that was set after they were packed")
+    void minimumLagRaised() {
+        CompactedTopic topic = new CompactedTopic(cluster, EAGER.with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.9));
+        topic.overwrite(20, 1);
+        topic.awaitCompacted();
+        topic.overwrite(20, 1);
+        topic.await("a second pack", () -> topic.status().floor() == 40);
+
+        cluster.alter(
+                        "table",
+                        TopicSettings.Change.NONE
+                                .with(TopicSetting.MIN_COMPACTION_LAG_MS, 20_000L)
+                                .with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.0),
+                        0)
+                .value();
+        cluster.run(10_000);
+        assertEquals(40, topic.status().baseRecords());
+
+        topic.awaitCompacted();
+    }
+
+    @Test
     @DisplayName("is swept when the dirty packs reach their ratio, and not before")
     void ratio() {
         CompactedTopic topic = new CompactedTopic(cluster, EAGER.with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.4));
@@ -222,6 +244,25 @@ class CompactionTest {
         }
 
         cluster.all().forEach(node -> assertEquals(List.of(), filesWith(node, "secret"), "on " + node.id()));
+    }
+
+    @Test
+    @DisplayName("erases a value from the journal of a replica that was cut off, and goes on from a snapshot")
+    void erasureAfterSnapshot() {
+        CompactedTopic topic = new CompactedTopic(cluster, EAGER.with(TopicSetting.MAX_COMPACTION_LAG_MS, 160_000L));
+        VirtualNode away = topic.follower();
+        cluster.run(65_000);
+        topic.put("key", "secret");
+        cluster.run(100);
+        cluster.network().isolate(away.id());
+        topic.put("key", "public");
+        cluster.run(70_000);
+        assertFalse(filesWith(away, "secret").isEmpty());
+
+        cluster.network().heal(away.id());
+        cluster.run(70_000);
+
+        assertEquals(List.of(), filesWith(away, "secret"));
     }
 
     @Test

@@ -46,7 +46,7 @@ public final class SetAside {
         disk.createDirectories(requireNonNull(moved.getParent()));
         // Another disk id, so that no peer takes a node on this directory for the old one.
         IdentityFile identity = new IdentityFile(owner.node(), ~owner.diskId(), journaled.isPresent());
-        boolean hasTwoBases = disk.exists(baseOf(target, files)) && disk.exists(baseOf(root, files));
+        boolean hasTwoBases = !disk.list(baseOf(target, files)).isEmpty() && disk.exists(baseOf(root, files));
         if (hasTwoBases || (!disk.list(moved).isEmpty() && disk.exists(files))) {
             // An earlier attempt has moved the files, and the group has got new ones since. Both are kept.
             DurableFile.replace(disk, target.resolve(IdentityFile.NAME), identity.encode());

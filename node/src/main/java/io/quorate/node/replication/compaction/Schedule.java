@@ -68,6 +68,14 @@ record Schedule(Compaction settings, long earliestMillis) {
         return found;
     }
 
+    /** False while a pack is younger than the minimum lag, which may have been raised since it was made. */
+    boolean maySweep(Manifest manifest) {
+        return settings.minLagMillis() == 0
+                || manifest.packs().stream()
+                        .mapToLong(Pack::maxAppendMillis)
+                        .allMatch(millis -> isOlder(millis, settings.minLagMillis()) || isFuture(millis));
+    }
+
     /** Whether the size of the dirty packs, their number or the maximum lag calls for a sweep. */
     boolean needsSweep(Manifest manifest, long packBytes) {
         List<Pack> dirty = manifest.dirtyPacks();

@@ -166,11 +166,14 @@ final class Steps {
             return Optional.empty();
         }
         Manifest manifest = replica.base().manifest();
-        if (trouble != Obstacle.FAILING) {
-            trouble = Obstacle.NONE;
-        }
+        boolean hasFailed = trouble == Obstacle.FAILING;
+        trouble = Obstacle.NONE;
         Optional<Runnable> work = schedule().flatMap(schedule -> nextInRound(schedule, manifest));
-        if (work.isPresent() || !isOutdated(manifest)) {
+        boolean isOutdated = isOutdated(manifest);
+        if (hasFailed && (work.isPresent() || isOutdated)) {
+            trouble = Obstacle.FAILING;
+        }
+        if (work.isPresent() || !isOutdated) {
             return work;
         }
         return Optional.of(() -> start(
@@ -195,7 +198,7 @@ final class Steps {
 
     private boolean isSweepDue(Schedule schedule, Manifest manifest) {
         List<Pack> kept = manifest.packsAfter(replica.lowWatermark());
-        if (kept.isEmpty()) {
+        if (kept.isEmpty() || !schedule.maySweep(manifest)) {
             return false;
         }
         boolean hasTrimmed = Math.max(kept.get(0).baseOffset(), sweptLowWatermark) < replica.lowWatermark();

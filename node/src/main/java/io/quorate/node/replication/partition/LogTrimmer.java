@@ -87,6 +87,13 @@ final class LogTrimmer {
         this.erases = erases;
     }
 
+    /** A snapshot may have taken the place of entries of which the journal still has copies. */
+    void onLogReplaced() {
+        if (erases) {
+            partition.replica().store().deleteSpare();
+        }
+    }
+
     /** See {@link PartitionReplica#awaitsEntryAfter}. */
     long stuckIndex() {
         return stuckIndex == partition.replica().core().lastIndex() ? stuckIndex : 0;

@@ -353,11 +353,13 @@ public final class PartitionReplica implements ReplicaListener {
 
     @Override
     public void onRepaired() {
+        trimmer.onLogReplaced();
         records.noteBeginning();
     }
 
     @Override
     public void onRestored() {
+        trimmer.onLogReplaced();
         records.noteBeginning();
         reads.onRestored();
         onApplied(replica.appliedIndex());

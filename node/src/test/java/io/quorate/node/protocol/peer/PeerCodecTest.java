@@ -19,6 +19,7 @@ import io.quorate.node.seam.ClockReading;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
@@ -267,6 +268,12 @@ class PeerCodecTest {
                 malformed(
                         "digest verdict on too many entries",
                         frame -> frame.getDigestVerdictBuilder().setFromIndex(1).setToIndex(Long.MAX_VALUE)),
+                malformed("negative floor of a base", frame -> frame.getBaseStatusBuilder()
+                        .setBaseFloor(-1)),
+                malformed("negative position in a pack", frame -> frame.getBaseRequestBuilder()
+                        .setPosition(-1)),
+                malformed("piece of a base with a wrong checksum", frame -> frame.getBasePieceBuilder()
+                        .setPieceChecksum(1)),
                 appends("previous of a later term", append -> append.setPreviousTerm(6)
                         .setPreviousIndex(1)),
                 appends("previous index that overflows", append -> append.setPreviousTerm(1)
@@ -301,6 +308,29 @@ class PeerCodecTest {
         MalformedMessageException thrown = assertThrows(MalformedMessageException.class, () -> decode(frame));
 
         assertTrue(thrown.getMessage().length() > 10, thrown.getMessage());
+    }
+
+    @Test
+    @DisplayName("keeps all that it says about a base")
+    void bases() throws MalformedMessageException {
+        Payload piece = Payload.wrap(new byte[] {1, 2, 3});
+        for (PeerMessage.Repair message : List.of(
+                new PeerMessage.BaseStatus(GROUP, 1, new PeerMessage.BaseId(2, 3, 4, -5), 6, 7, 8, 9, true, false),
+                new PeerMessage.BaseRequest(GROUP, -1, "a.pack", 4096),
+                new PeerMessage.BasePiece(GROUP, -1, piece),
+                new PeerMessage.RepairSnapshotPiece(GROUP, 1, new EntryId(2, 3), 9, Payload.EMPTY, 3, 0, piece, 8))) {
+            assertEquals(message, decode(RepairCodec.encode(message)));
+        }
+        InstallSnapshot snapshot = new InstallSnapshot(
+                5,
+                SnapshotId.of(new GroupSnapshot(new EntryId(2, 3), 9, piece, Payload.EMPTY)),
+                9,
+                Payload.EMPTY,
+                0,
+                piece,
+                SnapshotId.checksumOf(piece));
+        PeerMessage.ForGroup gated = new PeerMessage.ForGroup(GROUP, 1, 2, snapshot, 8);
+        assertEquals(gated, decode(PeerCodec.encode(gated)));
     }
 
     @Test
