@@ -5,14 +5,19 @@ import io.quorate.client.measure.Source;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +33,11 @@ final class KafkaClient implements Contender.Client {
     private final int partitions;
     private final Admin admin;
     private final KafkaProducer<byte[], byte[]> producer;
+    private final Random random = new Random(1);
     private long keys;
+
+    /** The number of different keys; 0 unless the topic is compacted. */
+    private int liveKeys;
 
     /** Waits for the nodes, and creates the topic. */
     KafkaClient(List<String> bootstrap, String topic, int partitions, Map<String, String> topicSettings)
@@ -67,14 +76,37 @@ final class KafkaClient implements Contender.Client {
 
     @Override
     public void append(byte[] record, Consumer<@Nullable Exception> done) {
-        producer.send(
-                new ProducerRecord<>(topic, partitions > 1 ? Contender.key(++keys) : null, record),
-                (result, failure) -> done.accept(failure));
+        byte[] key = partitions > 1 || liveKeys > 0
+                ? Contender.key(liveKeys > 0 ? random.nextInt(liveKeys) : ++keys)
+                : null;
+        producer.send(new ProducerRecord<>(topic, key, record), (result, failure) -> done.accept(failure));
+    }
+
+    /** Makes the topic compacted, once. From then on each record gets one of these keys, at random. */
+    void compact(int different) throws ExecutionException, InterruptedException {
+        if (liveKeys == 0) {
+            List<AlterConfigOp> changes = Stream.of(
+                            new ConfigEntry("cleanup.policy", "compact"),
+                            new ConfigEntry("segment.bytes", String.valueOf(Math.max(1 << 20, (16 << 20) / partitions))))
+                    .map(entry -> new AlterConfigOp(entry, AlterConfigOp.OpType.SET))
+                    .toList();
+            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), changes))
+                    .all()
+                    .get();
+            liveKeys = different;
+        }
+    }
+
+    /** Waits until a read from the start gets fewer records than this. */
+    void awaitFewerThan(long records) throws ExecutionException, InterruptedException {
+        try (KafkaSource source = new KafkaSource(bootstrap, topic, partitions, false, true, true)) {
+            await("compaction", () -> source.countPass() < records);
+        }
     }
 
     @Override
     public Source reader(boolean follows, boolean discards) {
-        return new KafkaSource(bootstrap, topic, partitions, follows, discards);
+        return new KafkaSource(bootstrap, topic, partitions, follows, discards, liveKeys > 0);
     }
 
     /**

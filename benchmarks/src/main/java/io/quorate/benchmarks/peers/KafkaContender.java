@@ -33,6 +33,8 @@ record KafkaContender(Path libraries, boolean flushes, int basePort) implements 
                                 "min.insync.replicas=" + Math.min(2, NODES),
                                 "log.segment.delete.delay.ms=1000",
                                 "log.initial.task.delay.ms=1000",
+                                // As often as Quorate looks for work by default.
+                                "log.cleaner.backoff.ms=5000",
                                 "log.dirs=data"))
                 .toString();
         Process format = new ProcessBuilder(java("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", settings))

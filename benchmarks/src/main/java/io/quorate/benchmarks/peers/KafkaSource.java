@@ -21,13 +21,16 @@ final class KafkaSource implements Source {
 
     private final KafkaConsumer<Object, Object> consumer;
     private final boolean follows;
+    private final boolean hasHoles;
     private final Map<TopicPartition, Long> ends;
     private final long[] nextOffsets;
 
-    /** The records that the present pass from the start has yet to read. */
+    /** The offsets that the present pass from the start has yet to read. */
     private long left;
 
-    KafkaSource(List<String> bootstrap, String topic, int partitions, boolean follows, boolean discards) {
+    private long passes;
+
+    KafkaSource(List<String> bootstrap, String topic, int partitions, boolean follows, boolean discards, boolean hasHoles) {
         Class<?> deserializer = discards ? ByteBufferDeserializer.class : ByteArrayDeserializer.class;
         this.consumer = new KafkaConsumer<>(Map.of(
                 "bootstrap.servers",
@@ -45,6 +48,7 @@ final class KafkaSource implements Source {
                 .mapToObj(partition -> new TopicPartition(topic, partition))
                 .toList();
         this.follows = follows;
+        this.hasHoles = hasHoles;
         this.nextOffsets = new long[partitions];
         consumer.assign(all);
         this.ends = consumer.endOffsets(all);
@@ -63,14 +67,26 @@ final class KafkaSource implements Source {
     public long poll() {
         long records = 0;
         for (ConsumerRecord<Object, Object> record : consumer.poll(WAIT)) {
-            if (record.offset() != nextOffsets[record.partition()]++) {
+            long skipped = record.offset() - nextOffsets[record.partition()];
+            if (skipped < 0 || (skipped > 0 && !hasHoles)) {
                 throw new IllegalStateException("partition " + record.partition() + " leapt to " + record.offset());
             }
+            nextOffsets[record.partition()] += skipped + 1;
+            left -= skipped + 1;
             records++;
         }
-        left -= records;
         if (!follows && left == 0) {
+            passes++;
             seek();
+        }
+        return records;
+    }
+
+    /** Reads to the end, and returns the number of records. */
+    long countPass() {
+        long records = 0;
+        for (long pass = passes; passes == pass; ) {
+            records += poll();
         }
         return records;
     }

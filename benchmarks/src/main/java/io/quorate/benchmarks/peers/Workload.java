@@ -9,7 +9,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /** A load of records of 1 KiB on a topic with this many partitions. */
-record Workload(Pace pace, int partitions, int readers, boolean discards) {
+record Workload(Pace pace, int partitions, int readers, boolean discards, boolean compacted) {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int IN_FLIGHT = 1_000;
     private static final int PER_SECOND = 2_000;
@@ -19,6 +19,9 @@ record Workload(Pace pace, int partitions, int readers, boolean discards) {
 
     /** So many that the batches of 100 partitions are large, and every log is filled within seconds. */
     private static final int IN_FLIGHT_TO_FILL = 10_000;
+
+    /** Of a compacted topic. Three of four records to read are replaced. */
+    private static final int LIVE_KEYS = RECORDS_TO_READ / 4;
 
     enum Pace {
         FULL("1,000 in flight"),
@@ -39,19 +42,28 @@ record Workload(Pace pace, int partitions, int readers, boolean discards) {
     static Workload parse(String name) {
         String[] parts = name.split(":", -1);
         String[] numbers = parts[1].split("x", -1);
-        Pace pace = Pace.valueOf(parts[0].replace("-discard", "").toUpperCase(Locale.ROOT));
+        Pace pace = Pace.valueOf(parts[0].replaceFirst("-.*", "").toUpperCase(Locale.ROOT));
         int usualReaders = pace == Pace.FANOUT || pace == Pace.READ ? 1 : 0;
         return new Workload(
                 pace,
                 Integer.parseInt(numbers[0]),
                 numbers.length > 1 ? Integer.parseInt(numbers[1]) : usualReaders,
-                parts[0].endsWith("-discard"));
+                parts[0].endsWith("-discard"),
+                parts[0].endsWith("-compacted"));
     }
 
     /** Starts the readers of one turn. Most workloads have none. */
-    Readers startReaders(Load load, Contender.Client client) throws InterruptedException {
-        while (pace == Pace.READ && load.appended() < RECORDS_TO_READ) {
+    Readers startReaders(Load load, Contender.Client client) throws InterruptedException, ExecutionException {
+        if (compacted) {
+            kafkas(client).compact(LIVE_KEYS);
+        }
+        boolean fills = pace == Pace.READ && load.appended() < RECORDS_TO_READ;
+        while (fills && load.appended() < RECORDS_TO_READ) {
             load.recordsPerSecond(IN_FLIGHT_TO_FILL, Duration.ofMillis(100));
+        }
+        if (fills && compacted) {
+            // With the default ratio, up to half of the log stays dirty.
+            kafkas(client).awaitFewerThan(load.appended() * 3 / 4);
         }
         return Readers.start(readers, () -> client.reader(pace == Pace.FANOUT, discards), PATIENCE);
     }
@@ -97,6 +109,6 @@ record Workload(Pace pace, int partitions, int readers, boolean discards) {
         String who = readers == 0
                 ? ""
                 : readers + (discards ? " discarding" : "") + (readers == 1 ? " reader " : " readers ");
-        return String.format(Locale.ROOT, "%,d | %s", partitions, who + pace.words);
+        return String.format(Locale.ROOT, "%,d | %s", partitions, who + pace.words + (compacted ? ", compacted" : ""));
     }
 }
