@@ -42,6 +42,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -258,6 +259,46 @@ class UpgradeLiveTest {
         } catch (AssertionError | QuorateException failure) {
             throw new AssertionError(failure.getMessage() + (cluster == null ? "" : cluster.logs()), failure);
         }
+    }
+
+    @Test
+    @DisplayName("keeps every record of a topic with the policy compact after the upgrade, until compaction is switched on")
+    void compactPolicy() throws Exception {
+        released = launcherOf(ReleasedBuild.THIRD);
+        String lines = Files.writeString(directory.resolve("lines"), "a:1\na:2\nb:1\n").toString();
+        List<String> policies = List.of("compact", "compact,delete");
+        try (LiveCluster started = LiveCluster.start(directory, 1, SMALL_SEGMENTS, released)) {
+            cluster = started;
+            for (String policy : policies) {
+                createEager(released, policy.replace(',', '-'), lines, "--set=cleanup.policy=" + policy);
+            }
+            run(released, "topic", "alter", "compact", "--retention", "1ms");
+
+            cluster.node(1).process().kill();
+            cluster.node(1).start(latest);
+            awaitLatestLevel(LiveCluster.START_LIMIT);
+            // Once this later topic is compacted, the node has had its chance with the others.
+            createEager(latest, "witness", lines, "--compact");
+            awaitCompacted("witness");
+
+            String status = run(latest, "cluster", "status");
+            for (String topic : List.of("compact", "compact-delete")) {
+                assertEquals("a:1\na:2\nb:1\n", run(released, "read", topic, "-k", ":"));
+                assertTrue(status.contains("topic alter " + topic + " --set compaction=on"), status);
+            }
+            run(latest, "topic", "alter", "compact", "--set", "compaction=on");
+            awaitCompacted("compact");
+        }
+    }
+
+    private void createEager(List<String> with, String topic, String lines, String policy) {
+        run(with, "topic", "create", topic, policy, "--set=max.compaction.lag.ms=1", "--set=segment.ms=1");
+        run(with, "append", topic, lines, "-k", ":");
+    }
+
+    private void awaitCompacted(String topic) {
+        Await.slowly(topic + " is compacted", LiveCluster.START_LIMIT, () -> run(latest, "read", topic, "-k", ":")
+                .equals("a:2\nb:1\n"));
     }
 
     private void awaitLatestLevel(Duration limit) {

@@ -14,6 +14,7 @@ import io.quorate.kafka.clients.Count;
 import io.quorate.kafka.clients.Seen;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +43,7 @@ class ConnectTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        cluster = TestCluster.start(3);
+        cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
         worker = new ConnectWorker(cluster.kafkaAddress(), directory);
     }
 
@@ -87,11 +88,43 @@ class ConnectTest {
         feed.more();
         worker.process.await("the new tasks have copied the next lines", copied);
         assertEquals(killed, count(Files.readAllLines(out)), "the new tasks must go on at the stored offsets");
-        assertEquals(
-                topic.log().stream()
-                        .map(record -> new String(record.value(), UTF_8))
-                        .toList(),
-                Files.readAllLines(out));
+        assertEquals(linesOf(topic), Files.readAllLines(out));
+    }
+
+    @Test
+    @DisplayName("goes on at its offsets in a new worker, which has read them and its connectors from compacted topics")
+    void compacted(@TempDir Path directory) throws Exception {
+        WatchedTopic topic = new WatchedTopic(cluster, "resumed");
+        Path in = Files.createFile(directory.resolve("in"));
+        worker.create(
+                "resumed", Map.of("connector.class", "FileStreamSource", "file", in.toString(), "topic", topic.name()));
+        // Each stop stores an offset and a state, which replace the earlier ones.
+        copyNextLines(in, topic);
+        worker.restart("resumed");
+        copyNextLines(in, topic);
+        worker.stop("resumed");
+        for (String name : List.of("connect-configs", "connect-offsets", "connect-status")) {
+            new WatchedTopic(cluster, name).compactNow(worker.process);
+        }
+
+        worker.close();
+        worker = new ConnectWorker(cluster.kafkaAddress(), directory);
+        worker.resume("resumed");
+        copyNextLines(in, topic);
+
+        assertEquals(Count.NONE, count(linesOf(topic)));
+        worker.stop("resumed");
+    }
+
+    private void copyNextLines(Path in, WatchedTopic topic) throws IOException {
+        Files.write(in, IntStream.range(0, STEP).mapToObj(i -> valueOf(sent++)).toList(), StandardOpenOption.APPEND);
+        worker.process.await("the lines are copied", () -> count(linesOf(topic)).lost() == 0);
+    }
+
+    private static List<String> linesOf(WatchedTopic topic) {
+        return topic.log().stream()
+                .map(record -> new String(record.value(), UTF_8))
+                .toList();
     }
 
     private Count count(List<String> lines) {

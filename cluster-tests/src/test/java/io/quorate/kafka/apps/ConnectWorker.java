@@ -63,7 +63,7 @@ final class ConnectWorker implements AutoCloseable {
 
     /** Creates a connector with one task, and waits until that runs. */
     void create(String connector, Map<String, String> config) throws IOException, InterruptedException {
-        process.await("the worker is healthy", () -> send("GET", "/health", "").statusCode() == 200);
+        awaitHealthy();
         change("/connectors/" + connector + "/config", new Gson().toJson(config));
         awaitRunning(connector);
     }
@@ -71,6 +71,11 @@ final class ConnectWorker implements AutoCloseable {
     /** Ends the task and starts a new one, which goes on at the offset that the worker reads from the cluster. */
     void restart(String connector) throws IOException, InterruptedException {
         stop(connector);
+        resume(connector);
+    }
+
+    void resume(String connector) throws IOException, InterruptedException {
+        awaitHealthy();
         change("/connectors/" + connector + "/resume", "");
         awaitRunning(connector);
     }
@@ -80,6 +85,10 @@ final class ConnectWorker implements AutoCloseable {
         process.await(
                 connector + " has stopped",
                 () -> status(connector).getAsJsonArray("tasks").isEmpty());
+    }
+
+    private void awaitHealthy() {
+        process.await("the worker is healthy", () -> send("GET", "/health", "").statusCode() == 200);
     }
 
     private void awaitRunning(String connector) {

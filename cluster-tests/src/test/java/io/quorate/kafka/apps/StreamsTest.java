@@ -9,6 +9,7 @@ import io.quorate.kafka.clients.Count;
 import io.quorate.kafka.clients.Driver;
 import io.quorate.kafka.clients.Programs;
 import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,7 +35,7 @@ class StreamsTest {
             List.of("the quick brown fox jumps over a lazy dog and runs far away".split(" "));
 
     @AutoClose
-    private final TestCluster cluster = TestCluster.start(3);
+    private final TestCluster cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
 
     @AutoClose
     private final KafkaProducer<String, String> producer = new JavaClients(cluster.kafkaAddress()).producer(Map.of());
@@ -46,7 +47,7 @@ class StreamsTest {
 
     @Test
     @DisplayName(
-            "counts each word once when its coordinator is killed, and after it has restored its state from the changelog")
+            "counts each word once when its coordinator is killed, and after it has restored its state from the compacted changelog")
     void killed(@TempDir Path state) throws Exception {
         cluster.createTopic(lines.name(), PARTITIONS);
         cluster.createTopic(counts.name(), PARTITIONS);
@@ -63,6 +64,7 @@ class StreamsTest {
             // Kafka's Admin remembers the dead leader. If it is closed amid a trim, it waits a minute for that node.
             streams.await("it has trimmed the repartition topic at the new leader", this::isTrimmed);
 
+            new WatchedTopic(cluster, GROUP + "-words-changelog").compactNow(streams);
             streams.ask("restart");
             feed();
             streams.await("it has counted on after the restart", this::isIdle);

@@ -1,19 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.apps;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.Admin;
 import io.quorate.client.ReadConsistency;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReceivedRecord;
+import io.quorate.client.TopicOptions;
 import io.quorate.client.TopicReader;
 import io.quorate.kafka.clients.Driver;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestNode;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** A topic that an application writes or reads. The test looks at it with Quorate's own client. */
@@ -31,6 +37,22 @@ record WatchedTopic(TestCluster cluster, String name) {
             }
         }
         return records;
+    }
+
+    /** Hurries a topic that the application has created as compacted, and waits until it has each key only once. */
+    void compactNow(Driver application) {
+        Admin admin = cluster.client().admin();
+        TopicInfo topic = admin.alterTopic(name, 0, 0, TopicOptions.NONE.withSetting("max.compaction.lag.ms", "200"));
+        assertEquals("on", topic.settings().get("compaction"), name);
+        long appended = topic.partitions().stream()
+                .mapToLong(each -> admin.tail(name, each.partition()).highWatermark())
+                .sum();
+        application.await(name + " is compacted", () -> {
+            List<ByteBuffer> keys = log().stream()
+                    .map(record -> ByteBuffer.wrap(record.key().orElseThrow()))
+                    .toList();
+            return keys.size() < appended && Set.copyOf(keys).size() == keys.size();
+        });
     }
 
     /** Whether the group has committed the end of each partition. */
