@@ -199,6 +199,26 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'quorate_topic_compactions_waiting{job="quorate", instance="a", topic="users"}', values: 0x59 1x29 stale }
+      - { series: 'quorate_topic_compactions_waiting{job="quorate", instance="b", topic="users"}', values: _x90 1x90 }
+    alert_rule_test: [{ alertname: QuorateTopicDoesNotShrink, eval_time: 115m, exp_alerts: [] }]
+    promql_expr_test:
+      - expr: count by (job, topic) (ALERTS{alertname="QuorateTopicDoesNotShrink", alertstate="firing"})
+        eval_time: 125m
+        exp_samples: [{ labels: '{job="quorate", topic="users"}', value: 1 }]
+
+  # Records without a key count only while they grow from one day to the next.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_topic_keyless_records{job="quorate", instance="a", topic="old"}', values: 90000x1530 }
+      - { series: 'quorate_topic_keyless_records{job="quorate", instance="a", topic="new"}', values: 0x1449 20000x80 }
+    promql_expr_test:
+      - expr: count by (topic) (ALERTS{alertname="QuorateTopicDoesNotShrink", alertstate="firing"})
+        eval_time: 1520m
+        exp_samples: [{ labels: '{topic="new"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'quorate_loop_delay_seconds_sum{job="quorate", instance="a"}', values: 0+3x59 207+30x120 }
     alert_rule_test: [{ alertname: QuorateLoopDelayed, eval_time: 65m, exp_alerts: [] }]
     promql_expr_test:

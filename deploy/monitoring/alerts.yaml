@@ -125,6 +125,18 @@ groups:
           runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-damaged-replica
           console: /console/#/nodes
 
+      # The sums over instances let the leaders move.
+      - alert: QuorateTopicDoesNotShrink
+        expr: >-
+          sum by (job, topic) (quorate_topic_compactions_waiting) > 0
+          or sum by (job, topic) (quorate_topic_keyless_records) > 10000 + sum by (job, topic) (quorate_topic_keyless_records offset 1d)
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The compaction of the topic {{ $labels.topic }} of {{ $labels.job }} waits, or records without a key pile up.
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-compacted-topic-does-not-shrink
+          console: /console/#/topics/{{ $labels.topic }}
+
   - name: quorate-speed
     rules:
       - alert: QuorateSlowFlushes

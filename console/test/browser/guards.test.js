@@ -22,9 +22,13 @@ after(() => cluster?.stop());
 /** Makes the topic and the group of a trial, and waits until the summaries know the records. */
 async function fixture(trial, settings = {}) {
   const name = `t${++topics}`;
-  const spared = trial.includes('%-compact');
-  const topic = spared ? `${name}-compact` : name;
-  await cluster.call('POST /v1/topics', {topic, partitions: 1, settings: spared ? {'cleanup.policy': 'compact', 'retention.ms': '1'} : settings});
+  const [kind = ''] = /(?<=%)-compact(ed)?/.exec(trial) ?? [];
+  const topic = name + kind;
+  const special = {
+    '-compact': {'cleanup.policy': 'compact', 'retention.ms': '1'},
+    '-compacted': {'cleanup.policy': 'compact', compaction: 'on', 'min.compaction.lag.ms': '30d'},
+  };
+  await cluster.call('POST /v1/topics', {topic, partitions: 1, settings: special[kind] ?? settings});
   const records = Array.from({length: RECORDS}, () => ({value: 'x'.repeat(10 << 10)}));
   await cluster.call(`POST /v1/topics/${topic}/partitions/0/records`, {records});
   await cluster.call(`POST /v1/groups/${name}/offsets`, {offsets: [{topic, partition: 0, offset: 4}]});

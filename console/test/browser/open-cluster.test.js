@@ -17,6 +17,8 @@ before(async () => {
   const records = [{key: 'ann', value: {total: 12.5, paid: true}, headers: [{name: 'source', value: 'shop'}]}, {value: 'plain text'}];
   await cluster.call('POST /v1/topics/orders/partitions/0/records', {records});
   await cluster.call('POST /v1/groups/billing/offsets', {offsets: [{topic: 'orders', partition: 0, offset: 1}]});
+  await cluster.call('POST /v1/topics', {topic: 'prices', settings: {'cleanup.policy': 'compact', compaction: 'on', 'max.compaction.lag.ms': '1'}});
+  await cluster.call('POST /v1/topics/prices/records', {records: [{key: 'tea', value: '3'}, {value: 'no key'}, {key: 'tea', value: null}]});
   await join(cluster, {group: 'billing', memberId: 'first', client: 'billing service', topic: 'orders'});
 });
 
@@ -33,6 +35,7 @@ const SCREENS = [
   ['the timeline of a partition', 'timeline?topic=orders&partition=0', page => table(page, 'Generations')],
   ['the list of topics', 'topics', page => table(page, 'Topics')],
   ['a topic', 'topics/orders', page => table(page, 'Partitions')],
+  ['a compacted topic', 'topics/prices', page => page.getByText('Compaction keeps the records without a key: 1.')],
   ['a partition', 'topics/orders/0', page => table(page, 'Replicas')],
   ['the records of a topic', 'records?topic=orders', page => table(page, 'Records')],
   ['a record beside a tail', 'records?topic=orders&from=tail&record=0-0', page => page.getByRole('group', {name: 'Value', exact: true})],

@@ -25,6 +25,8 @@ import io.quorate.v1.ListGroupsRequest;
 import io.quorate.v1.ListGroupsResponse;
 import io.quorate.v1.ListPartitionSummariesRequest;
 import io.quorate.v1.ListPartitionSummariesResponse;
+import io.quorate.v1.ListTopicSummariesRequest;
+import io.quorate.v1.ListTopicSummariesResponse;
 import io.quorate.v1.ListUsersRequest;
 import io.quorate.v1.ListUsersResponse;
 import io.quorate.v1.Node;
@@ -47,6 +49,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 
 /**
@@ -205,6 +208,13 @@ public final class ClusterProbe implements AutoCloseable {
 
     /** The bytes of one copy of a topic's partitions, by partition. One whose size no node has told is left out. */
     public Map<Integer, Long> sizes(Collection<String> addresses, String topic, Duration patience) {
+        Map<Integer, Long> sizes = new TreeMap<>();
+        summaries(addresses, topic, patience).forEach((number, summary) -> sizes.put(number, summary.getBytes()));
+        return sizes;
+    }
+
+    /** The summaries of a topic's partitions, by partition. One whose size no node has told is left out. */
+    public Map<Integer, PartitionSummary> summaries(Collection<String> addresses, String topic, Duration patience) {
         ListPartitionSummariesRequest request = ListPartitionSummariesRequest.newBuilder()
                 .setTopic(topic)
                 .setLimit(LARGEST_PAGE)
@@ -213,11 +223,34 @@ public final class ClusterProbe implements AutoCloseable {
                 askEach(addresses, patience, (stub, result) -> InspectionServiceGrpc.newStub(stub.getChannel())
                         .withDeadline(stub.getCallOptions().getDeadline())
                         .listPartitionSummaries(request, result));
-        Map<Integer, Long> sizes = new TreeMap<>();
+        Map<Integer, PartitionSummary> summaries = new TreeMap<>();
         answers.values().stream()
                 .flatMap(answer -> answer.getPartitionsList().stream())
                 .filter(PartitionSummary::hasBytes)
-                .forEach(each -> sizes.merge(each.getPartition(), each.getBytes(), Math::max));
+                .forEach(each -> summaries.merge(each.getPartition(), each, BinaryOperator.maxBy(Comparator.comparingLong(PartitionSummary::getBytes))));
+        return summaries;
+    }
+
+    /** The bytes of one copy of each topic, by name. A topic with a silent partition is left out. */
+    public Map<String, Long> topicSizes(Collection<String> addresses, Duration patience) {
+        Map<String, Long> sizes = new TreeMap<>();
+        String cursor = "";
+        do {
+            ListTopicSummariesRequest request = ListTopicSummariesRequest.newBuilder()
+                    .setLimit(LARGEST_PAGE)
+                    .setCursor(cursor)
+                    .build();
+            Map<String, ListTopicSummariesResponse> answers =
+                    askEach(addresses, patience, (stub, result) -> InspectionServiceGrpc.newStub(stub.getChannel())
+                            .withDeadline(stub.getCallOptions().getDeadline())
+                            .listTopicSummaries(request, result));
+            ListTopicSummariesResponse page =
+                    answers.values().stream().findFirst().orElse(ListTopicSummariesResponse.getDefaultInstance());
+            page.getTopicsList().stream()
+                    .filter(topic -> topic.getUnmeasuredPartitions() == 0)
+                    .forEach(topic -> sizes.put(topic.getName(), topic.getBytes()));
+            cursor = page.getNextCursor();
+        } while (!cursor.isEmpty());
         return sizes;
     }
 

@@ -13,6 +13,8 @@ import io.quorate.node.cluster.diagnosis.ClockText;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
+import io.quorate.node.cluster.diagnosis.CompactionDiagnosis;
+import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.diagnosis.SingleCopies;
 import io.quorate.node.cluster.diagnosis.ZoneDiagnosis;
@@ -35,7 +37,7 @@ import picocli.CommandLine.Mixin;
         header = "Show nodes, leaders, generations and the health of the cluster.",
         description = {
             "Every node is asked for its own view. Exit code 3 if there is a problem, 6 if no node answers.",
-            "Warnings, such as of topics with a single copy, do not change the exit code."
+            "Warnings, such as of topics with a single copy or with compaction off, do not change the exit code."
         })
 public final class StatusVerb extends ClientVerb {
     @Mixin
@@ -70,8 +72,20 @@ public final class StatusVerb extends ClientVerb {
             Collection<DescribeClusterResponse> answers =
                     probe.answers(bootstrap().addresses(), timeout()).values();
             warnings.addAll(SecurityWarnings.of(answers, probe));
+            warnings.addAll(ofCompaction(CompactionDiagnosis.topicsWithCompactionOff(answers), probe));
             return ClusterSnapshot.of(answers);
         }
+    }
+
+    private List<String> ofCompaction(Collection<String> topics, ClusterProbe probe) {
+        Map<String, Long> sizes = topics.isEmpty() ? Map.of() : probe.topicSizes(bootstrap().addresses(), timeout());
+        List<String> warnings = new ArrayList<>();
+        for (String topic : topics) {
+            Long bytes = sizes.get(topic);
+            Finding off = CompactionDiagnosis.off(topic, bytes == null ? OptionalLong.empty() : OptionalLong.of(bytes));
+            warnings.add(off.sentence() + "; " + off.next());
+        }
+        return warnings;
     }
 
     /** The output as JSON, which a support bundle has too. */

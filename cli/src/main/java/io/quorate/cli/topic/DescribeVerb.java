@@ -2,8 +2,10 @@
 package io.quorate.cli.topic;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
@@ -22,6 +24,9 @@ final class DescribeVerb extends ClientVerb {
             description = "Show only the settings. Without it, the format plain has only the partitions.")
     private boolean onlySettings;
 
+    @Option(names = "--compaction", description = "Show only how far compaction is, and why the topic does not shrink.")
+    private boolean onlyCompaction;
+
     @Mixin
     private TopicOutput output = new TopicOutput();
 
@@ -31,14 +36,25 @@ final class DescribeVerb extends ClientVerb {
 
     @Override
     public Integer call() {
+        if (onlySettings && onlyCompaction) {
+            throw CliException.usage("--settings and --compaction each show only one part", "use one of them");
+        }
         try (QuorateClient client = connect()) {
             TopicInfo topic = client.admin().describeTopic(name);
             if (onlySettings) {
                 output.printSettings(terminal(), topic);
+            } else if (onlyCompaction) {
+                output.printCompaction(terminal(), compactionOf(topic));
             } else {
-                output.printTopic(terminal(), topic);
+                output.printTopic(terminal(), topic, () -> compactionOf(topic));
             }
         }
         return ExitCode.OK;
+    }
+
+    private CompactionReport compactionOf(TopicInfo topic) {
+        try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
+            return new CompactionReport(topic, probe.summaries(bootstrap().addresses(), name, timeout()));
+        }
     }
 }

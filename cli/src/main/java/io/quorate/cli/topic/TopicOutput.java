@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Mixin;
 
@@ -45,10 +46,16 @@ final class TopicOutput {
         chosen.print(terminal, table);
     }
 
-    void printTopic(Terminal terminal, TopicInfo topic) {
+    /** @param compaction asks the nodes, so it is called only if its answer is shown */
+    void printTopic(Terminal terminal, TopicInfo topic, Supplier<CompactionReport> compaction) {
         OutputFormat chosen = format(terminal);
+        boolean asksForCompaction = settingsOf(topic).asksForCompaction();
         if (chosen == OutputFormat.JSON) {
-            terminal.println(Json.write(json(topic)));
+            Map<String, Object> json = json(topic);
+            if (asksForCompaction) {
+                json.put("compaction", compaction.get().json());
+            }
+            terminal.println(Json.write(json));
             return;
         }
         Table table = new Table("PARTITION", ">LEADER", ">GENERATION", "REPLICAS");
@@ -69,7 +76,23 @@ final class TopicOutput {
             terminal.println("");
             printSettings(terminal, topic);
         }
+        if (chosen == OutputFormat.TABLE && asksForCompaction) {
+            terminal.println("");
+            printCompaction(terminal, compaction.get());
+        }
         resizing(topic).ifPresent(terminal::error);
+    }
+
+    void printCompaction(Terminal terminal, CompactionReport report) {
+        TopicSettings settings = settingsOf(report.topic());
+        if (settings.isCompacted() || format.isJson()) {
+            format.print(terminal, report.table(), report.json());
+        }
+        if (!settings.asksForCompaction()) {
+            terminal.error("topic " + report.topic().name() + " is not compacted: its cleanup.policy lacks compact");
+        } else if (!format.isJson()) {
+            report.notes().forEach(note -> terminal.error(terminal.withCommands(note)));
+        }
     }
 
     void printSettings(Terminal terminal, TopicInfo topic) {

@@ -3,6 +3,7 @@ package io.quorate.manual.reference;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.quorate.client.TopicOptions;
 import io.quorate.kafka.RawClient;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
@@ -15,6 +16,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -32,7 +34,7 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
     private static final List<String> LATE_METRICS = List.of(
             "quorate_peer_round_trip_seconds",
             "quorate_follower_lag_seconds",
-            "quorate_topic_partitions_led",
+            "quorate_topic_live_bytes",
             "quorate_feature_level",
             "quorate_disk_free_bytes");
 
@@ -44,7 +46,7 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
                 .withSetting("disk.critical_free_bytes", "1");
         HttpClient http = HttpClient.newHttpClient();
         try (TestCluster cluster = TestCluster.start(config)) {
-            cluster.createTopic("demo", 1);
+            cluster.client().admin().createTopic("demo", 1, 3, TopicOptions.NONE.withSettings(Map.of("cleanup.policy", "compact", "compaction", "on")));
             String metrics = Await.value("the nodes serve " + LATE_METRICS, LIMIT, () -> Optional.of(
                             cluster.nodes().stream()
                                     .map(node -> get(http, node, "/metrics").orElse(""))

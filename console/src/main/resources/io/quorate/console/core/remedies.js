@@ -25,6 +25,7 @@ const SECTIONS = {
   'docs/guides/troubleshooting.md#a-clock-is-wrong': ['clock-differs', 'clocks-leapt'],
   'docs/guides/troubleshooting.md#an-upgrade-is-unfinished': ['upgrade-waits', 'builds-differ', 'release-too-old'],
   'docs/guides/troubleshooting.md#a-consumer-group-falls-behind': ['no-members', 'member-silent', 'member-idle', 'member-not-committing'],
+  'docs/guides/troubleshooting.md#a-compacted-topic-does-not-shrink': ['compaction-off', 'compaction-waits', 'records-not-compactable'],
   'docs/guides/operations.md#change-the-number-of-replicas': ['single-copy'],
   'docs/guides/zones.md#see-whether-a-zone-may-fail': ['zone-needed', 'node-without-zone'],
 };

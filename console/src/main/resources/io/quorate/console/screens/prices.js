@@ -22,8 +22,8 @@ const notCounted = (silent, doubt = 'It may be many more') => (silent > 0 ? ` ${
 /** The logs of those partitions that report. @param {string} topic @returns {Promise<Log[]>} */
 async function logsOf(topic) {
   const answer = await call('GET /v1/summaries/partitions', {topic, limit: LARGEST_PAGE}).catch(() => undefined);
-  return (answer?.partitions ?? []).flatMap(({partition, lowWatermark: low, highWatermark: high, bytes = '0'}) =>
-    (low === undefined || high === undefined ? [] : [{partition, low: BigInt(low), records: BigInt(high) - BigInt(low), bytes: BigInt(bytes)}]));
+  return (answer?.partitions ?? []).flatMap(({partition, lowWatermark: low, highWatermark: high, records, bytes = '0'}) =>
+    (low === undefined || high === undefined ? [] : [{partition, low: BigInt(low), records: records ? BigInt(records) : BigInt(high) - BigInt(low), bytes: BigInt(bytes)}]));
 }
 
 /** @param {Log[]} logs */
@@ -81,6 +81,17 @@ export async function priceOfRetention({name: topic, partitions}, {ms, bytes}) {
   }
   const most = `${bytes > 0n ? 'about ' : ''}${count(sum(counted))}`;
   return notice('warn', `A retention of ${limits} may delete up to ${most} of the ${all} now, for good.${doubt || ' Only whole files of the log go, so it may be fewer, or none.'}`);
+}
+
+/** @param {Api['Topic']} topic @param {import('./compaction.js').Lags} lags @param {boolean} starts whether the topic is not compacted yet */
+export async function priceOfCompaction({name, partitions}, {minLag, tombstones}, starts) {
+  const limits = `${minLag ? ` once they are ${written(DURATION, minLag)} old` : ''}, and tombstones ${tombstones ? `${written(DURATION, tombstones)} later` : 'right after'}.`;
+  if (!starts) {
+    return notice('warn', `Compaction then deletes records earlier, for good: replaced ones${limits}`);
+  }
+  const logs = await logsOf(name);
+  return notice('warn', `Compaction keeps only the last record of each key among the ${plural(recordsOf(logs), 'record')}. It deletes the others for good${limits}${
+    notCounted(partitions.length - logs.length)} Quorate’s clients of earlier releases cannot read the topic then.`);
 }
 
 /** @param {string} group @param {string} [topic] absent: all topics */

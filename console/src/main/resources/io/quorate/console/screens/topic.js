@@ -11,11 +11,14 @@ import {icon} from '../ui/icons.js';
 import {figures, heading, none, panel, tag} from '../ui/parts.js';
 import {loaded} from '../ui/states.js';
 import {table} from '../ui/table.js';
+import {compactionPanel, LAGS, lagsOf, stricterCompaction} from './compaction.js';
 import {partitionList} from './partition-list.js';
-import {priceOfReplicas, priceOfRetention, priceOfTopic} from './prices.js';
+import {priceOfCompaction, priceOfReplicas, priceOfRetention, priceOfTopic} from './prices.js';
 
 /** The settings that limit what is kept. */
 const LIMITS = new Map([['retention.ms', DURATION], ['retention.bytes', SIZE]]);
+
+const LONGEST = String((1n << 63n) - 1n);
 
 /** @type {import('../ui/action.js').Field[]} */
 export const RETENTION_FIELDS = [
@@ -25,13 +28,17 @@ export const RETENTION_FIELDS = [
 
 /** A setting with its unit: 7d. Empty for a limit that is none. @param {string} name @param {string} [stored] */
 function withUnit(name, stored = '0') {
-  const measure = name === 'max.batch.bytes' && stored !== '0' ? SIZE : LIMITS.get(name);
+  if (stored === LONGEST && !LIMITS.has(name)) {
+    return 'no limit';
+  }
+  const measure = LIMITS.get(name) ?? (stored === '0' ? undefined : /^(max\.batch|segment)\.bytes$/.test(name) ? SIZE : LAGS.test(name) || name === 'segment.ms' ? DURATION : undefined);
   return !measure ? stored : stored === '0' ? '' : written(measure, stored);
 }
 
-/** @param {Api['TopicConfig'] | undefined} config */
-export function retention({retentionMs = '0', retentionBytes = '0'} = {}) {
-  return [retentionMs !== '0' && duration(retentionMs), retentionBytes !== '0' && bytes(retentionBytes)].filter(Boolean).join(' or ') || 'For ever';
+/** @param {Api['TopicSummary']} topic */
+export function retention({config: {retentionMs = '0', retentionBytes = '0'} = {}, compaction}) {
+  const limits = [retentionMs !== '0' && duration(retentionMs), retentionBytes !== '0' && bytes(retentionBytes)].filter(Boolean).join(' or ');
+  return compaction ? ['Compacted', limits].filter(Boolean).join(', ') : limits || 'For ever';
 }
 
 /** @param {string} text */
@@ -94,6 +101,7 @@ export function topicScreen(name) {
     ${heading(name, {about: shape, actions})}
     <div class="panel">${loaded(measured, () => summary && numbers(summary))}</div>
     ${summary && summary.health !== 'HEALTH_HEALTHY' ? diagnosis(name) : nothing}
+    ${summary ? compactionPanel(summary) : nothing}
     ${partitionList('Partitions', {topic: name})}
     ${panel('Settings', loaded(described, () => topic && settings(topic)))}`;
 }
@@ -105,7 +113,7 @@ function numbers(summary) {
     {label: 'Records', value: count(summary.records), note: lacking || 'that are kept'},
     {label: 'Size', value: bytes(summary.bytes), note: lacking || 'of one copy'},
     {label: 'Records/s', value: about(summary.appendRecordsPerSecond), note: `${bytes(summary.appendBytesPerSecond)}/s`},
-    {label: 'Retention', value: retention(summary.config)},
+    {label: 'Retention', value: retention(summary)},
   ]);
 }
 
@@ -132,23 +140,30 @@ function alter(described) {
   const changed = (text, was) => (Number(text) === was ? undefined : Number(text));
   /** The new number if it is lower, or else 0. The cluster rounds up to an odd one. @param {string} text */
   const fewer = text => (Number(text) > 0 && (Number(text) | 1) < replicationFactor ? Number(text) | 1 : 0);
+  /** @param {import('../ui/action.js').Values} value */
+  const compacts = value => stricterCompaction(present, givenSettings(value, present));
   /** Only the fields check the units. @param {string} text */
   const check = text => assignments(text).filter(([name]) => LIMITS.has(name)).map(([name]) => `Set ${name} in its field above.`).join(' ');
   return actionButton({
     label: 'Change',
     title: `Change ${topic}`,
     right: {operation: 'alter', topic},
-    rightFor: value => (givenSettings(value, present).some(([name]) => /^(retention|cleanup)\./.test(name)) ? {operation: 'delete', topic} : undefined),
+    rightFor: value => (givenSettings(value, present).some(([name]) => /^(retention\.|cleanup\.|compaction$)/.test(name) || (LAGS.test(name) && lagsOf(present)))
+      ? {operation: 'delete', topic} : undefined),
     fields: [
       {name: 'partitions', label: 'Partitions', value: String(partitions.length), required: true, pattern: '\\d+', hint: 'The number can only grow.', half: true},
       {name: 'replicas', label: 'Replicas', value: String(replicationFactor), required: true, pattern: '\\d+', hint: 'An odd number.', half: true},
       ...RETENTION_FIELDS.map(field => ({...field, value: withUnit(field.name, present[field.name])})),
       {name: 'more', label: 'Other settings', type: 'lines', placeholder: 'max.batch.bytes=1MiB', hint: 'One NAME=VALUE in each line. An empty value restores the default.', check},
     ],
-    destroys: value => fewer(value('replicas')) > 0 || stricterLimits(value, present) !== undefined,
+    destroys: value => fewer(value('replicas')) > 0 || stricterLimits(value, present) !== undefined || compacts(value) !== undefined,
     preview: value => {
-      const [limits, left] = [stricterLimits(value, present), fewer(value('replicas'))];
-      return Promise.all([limits ? priceOfRetention(described, limits) : nothing, left ? priceOfReplicas(described, left) : nothing]);
+      const [limits, lags, left] = [stricterLimits(value, present), compacts(value), fewer(value('replicas'))];
+      return Promise.all([
+        limits ? priceOfRetention(described, limits) : nothing,
+        lags ? priceOfCompaction(described, lags, !lagsOf(present)) : nothing,
+        left ? priceOfReplicas(described, left) : nothing,
+      ]);
     },
     confirm: topic,
     route: 'PATCH /v1/topics/{topic}',

@@ -54,7 +54,7 @@ const topicTable = (rows, sortedBy) => table({
     {title: 'Records', kind: 'number', cell: topic => html`${atLeast(topic)}${count(topic.records)}`},
     {title: 'Size', sort: 'bytes', kind: 'number', cell: topic => html`${atLeast(topic)}${bytes(topic.bytes)}`},
     {title: 'Records/s', sort: 'rate', kind: 'number', cell: topic => about(topic.appendRecordsPerSecond)},
-    {title: 'Retention', kind: 'number', cell: topic => retention(topic.config)},
+    {title: 'Retention', kind: 'number', cell: topic => retention(topic)},
   ],
 });
 
@@ -68,17 +68,22 @@ const create = () => actionButton({
     {name: 'partitions', label: 'Partitions', value: '1', required: true, pattern: '\\d+', half: true},
     {name: 'replicas', label: 'Replicas', placeholder: 'the default', pattern: '\\d+', half: true},
     ...RETENTION_FIELDS,
+    {name: 'compact', label: 'Compacted', type: 'checkbox', hint: 'Keeps only the last record of each key.'},
   ],
   route: 'POST /v1/topics',
   request: value => ({
     topic: value('topic'),
     partitions: Number(value('partitions')),
     replicationFactor: Number(value('replicas')) || undefined,
-    settings: Object.fromEntries(givenSettings(value, {})),
+    settings: {
+      ...Object.fromEntries(givenSettings(value, {})),
+      ...(value('compact') && {'cleanup.policy': givenSettings(value, {}).length > 0 ? 'compact,delete' : 'compact', compaction: 'on'}),
+    },
   }),
   command: value => quorate('topic create', [value('topic') || 'NAME'], {
     partitions: value('partitions'),
     replicas: value('replicas'),
+    compact: value('compact') !== '',
     set: givenSettings(value, {}).map(setting => setting.join('=')),
   }),
   done: (_, value) => {

@@ -403,6 +403,7 @@ public record ClusterView(
      * @param lastTerm the term of the last entry in its log; 0 if there is none
      * @param followers empty unless the replica leads
      * @param uncommittedMillis how long a leader has had waiting entries without committing any; 0 if none wait
+     * @param compaction empty unless the topic is compacted, or was
      */
     public record GroupView(
             long groupId,
@@ -419,7 +420,8 @@ public record ClusterView(
             long lastTerm,
             long appliedIndex,
             List<FollowerView> followers,
-            long uncommittedMillis) {
+            long uncommittedMillis,
+            Optional<CompactionStatus> compaction) {
         public GroupView {
             voters = List.copyOf(voters);
             followers = List.copyOf(followers);
@@ -453,18 +455,23 @@ public record ClusterView(
                     0,
                     0,
                     List.of(),
-                    0);
+                    0,
+                    Optional.empty());
+        }
+
+        public GroupView withCompaction(CompactionStatus status) {
+            return with(leaderId, followers, Optional.of(status));
         }
 
         public GroupView withFollowers(List<FollowerView> those) {
-            return with(leaderId, those);
+            return with(leaderId, those, compaction);
         }
 
         public GroupView withoutLeader() {
-            return with(0, followers);
+            return with(0, followers, compaction);
         }
 
-        private GroupView with(int leader, List<FollowerView> those) {
+        private GroupView with(int leader, List<FollowerView> those, Optional<CompactionStatus> status) {
             return new GroupView(
                     groupId,
                     topic,
@@ -480,7 +487,8 @@ public record ClusterView(
                     lastTerm,
                     appliedIndex,
                     those,
-                    uncommittedMillis);
+                    uncommittedMillis,
+                    status);
         }
     }
 }

@@ -77,6 +77,7 @@ final class Diagnosis {
         }
         group.replicas().forEach(new ReplicaDiagnosis(partition, findings)::addReplica);
         PendingReplicas.add(evidence.cluster(), group, placement, findings);
+        evidence.topic(group.topic()).ifPresent(topic -> CompactionDiagnosis.add(topic, partition, findings));
         addRegistry();
         addRefusals();
         String sum = findings.isWell() ? ": " + allIsWell() : "";

@@ -62,6 +62,13 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         ZONE_NEEDED,
         NODE_WITHOUT_ZONE,
         FOLLOWER_LAGS,
+        /** Only the figures of a compacted partition. */
+        COMPACTED,
+        /** The policy has {@code compact}, but {@code compaction} is off. */
+        COMPACTION_OFF,
+        COMPACTION_WAITS,
+        /** Records without a key, or batches that cannot be decoded. */
+        RECORDS_NOT_COMPACTABLE,
         REGISTRY_WITHOUT_LEADER,
         REQUESTS_REFUSED,
         CLOCK_DIFFERS,

@@ -15,6 +15,10 @@ public final class Findings {
         all.add(new Finding(cause, severity, sentence, facts, next));
     }
 
+    void add(Finding finding) {
+        all.add(finding);
+    }
+
     public boolean has(Cause cause) {
         return all.stream().anyMatch(finding -> finding.cause() == cause);
     }

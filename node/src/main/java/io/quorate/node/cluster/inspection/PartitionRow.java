@@ -71,6 +71,10 @@ record PartitionRow(GroupView view, Partition placement, Topic topic) {
         return (int) rows.stream().filter(condition).count();
     }
 
+    static long recordsIn(LogReport log) {
+        return log.hasCompaction() ? log.getRecords() : Math.max(0, log.getCommittedOffset() - log.getLowWatermark());
+    }
+
     long groupId() {
         return placement.getGroupId();
     }
@@ -99,8 +103,12 @@ record PartitionRow(GroupView view, Partition placement, Topic topic) {
             summary.setLowWatermark(log.getLowWatermark())
                     .setHighWatermark(log.getCommittedOffset())
                     .setBytes(log.getBytes())
+                    .setRecords(recordsIn(log))
                     .setAppendRecordsPerSecond(log.getAppendRecordsPerSecond())
                     .setAppendBytesPerSecond(log.getAppendBytesPerSecond());
+            if (log.hasCompaction()) {
+                summary.setCompaction(log.getCompaction());
+            }
         }
         return summary.build();
     }

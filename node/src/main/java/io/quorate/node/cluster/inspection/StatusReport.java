@@ -8,6 +8,7 @@ import io.quorate.node.cluster.diagnosis.ClusterDiagnosis;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
+import io.quorate.node.cluster.diagnosis.CompactionDiagnosis;
 import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Finding.Severity;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /** Makes the status of the cluster from one round. Worker only. */
@@ -140,6 +142,18 @@ final class StatusReport {
                         .toBuilder()
                         .setNodeId(node)
                         .build()));
+        // A status asks for no sizes, which would cost a row for each partition.
+        tally.withCompactionOff.stream()
+                .limit(NAMES_SHOWN)
+                .forEach(topic -> all.add(DiagnosisCodec.toProto(CompactionDiagnosis.off(topic, OptionalLong.empty()))
+                        .build()));
+        if (tally.withCompactionOff.size() > NAMES_SHOWN) {
+            all.add(note(
+                    Cause.COMPACTION_OFF,
+                    Severity.INFO,
+                    "further topics that have compaction off: " + (tally.withCompactionOff.size() - NAMES_SHOWN)
+                            + "; `quorate cluster status` names them all, with their sizes"));
+        }
         round.oversized()
                 .forEach((node, why) -> all.add(note(Cause.NODE_NOT_ASKED, Severity.WARNING, why.message()).toBuilder()
                         .setNodeId(node)

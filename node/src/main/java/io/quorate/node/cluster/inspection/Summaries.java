@@ -4,13 +4,20 @@ package io.quorate.node.cluster.inspection;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.internal.v1.LogReport;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.diagnosis.CompactionDiagnosis;
+import io.quorate.node.cluster.diagnosis.Finding;
+import io.quorate.v1.CompactionProgress;
 import io.quorate.v1.Health;
 import io.quorate.v1.ListPartitionSummariesResponse;
 import io.quorate.v1.ListTopicSummariesResponse;
 import io.quorate.v1.Topic;
+import io.quorate.v1.TopicConfig;
 import io.quorate.v1.TopicSummary;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /** The topics and partitions of the cluster with their sizes, from one round. Its methods run on the worker. */
 record Summaries(Round round, Tally tally, Map<Long, LogReport> logs) {
@@ -70,7 +77,7 @@ record Summaries(Round round, Tally tally, Map<Long, LogReport> logs) {
                 .setName(name)
                 .setGroupId(rows.get(0).groupId())
                 .setReplicationFactor(topic.getReplicationFactor())
-                .setConfig(topic.getConfig())
+                .setConfig(limitsInEffect(topic))
                 .setPartitions(PartitionRow.count(rows));
         for (PartitionRow row : rows) {
             sum.setHealthValue(Math.max(sum.getHealthValue(), row.health().getNumber()));
@@ -79,11 +86,33 @@ record Summaries(Round round, Tally tally, Map<Long, LogReport> logs) {
                 sum.setUnmeasuredPartitions(sum.getUnmeasuredPartitions() + 1);
             } else {
                 sum.setBytes(sum.getBytes() + log.getBytes())
-                        .setRecords(sum.getRecords() + Math.max(0, log.getCommittedOffset() - log.getLowWatermark()))
+                        .setRecords(sum.getRecords() + PartitionRow.recordsIn(log))
                         .setAppendRecordsPerSecond(sum.getAppendRecordsPerSecond() + log.getAppendRecordsPerSecond())
                         .setAppendBytesPerSecond(sum.getAppendBytesPerSecond() + log.getAppendBytesPerSecond());
             }
         }
+        addCompaction(CompactionDiagnosis.settingsOf(topic), rows, sum);
         return sum.build();
+    }
+
+    /** A summary has no policy, so it must not show a retention that the policy holds off. */
+    private static TopicConfig limitsInEffect(Topic topic) {
+        return CompactionDiagnosis.settingsOf(topic).isOnlyCompact()
+                ? topic.getConfig().toBuilder().setRetentionMs(0).setRetentionBytes(0).build()
+                : topic.getConfig();
+    }
+
+    private void addCompaction(TopicSettings settings, List<PartitionRow> rows, TopicSummary.Builder sum) {
+        List<Finding> findings = List.of();
+        if (settings.isCompacted()) {
+            sum.setCompaction(rows.stream()
+                    .flatMap(row -> Stream.ofNullable(logs.get(row.groupId())))
+                    .map(LogReport::getCompaction)
+                    .reduce(CompactionProgress.getDefaultInstance(), CompactionDiagnosis::sum));
+            findings = CompactionDiagnosis.whyNotSmaller(sum.getCompaction());
+        } else if (tally.withCompactionOff.contains(sum.getName())) {
+            findings = List.of(CompactionDiagnosis.off(sum.getName(), OptionalLong.of(sum.getBytes())));
+        }
+        findings.forEach(finding -> sum.addCompactionFindings(DiagnosisCodec.toProto(finding)));
     }
 }

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.inspection;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
+import io.quorate.node.cluster.diagnosis.CompactionDiagnosis;
 import io.quorate.node.cluster.diagnosis.SingleCopies;
 import io.quorate.node.cluster.diagnosis.Voters;
 import io.quorate.node.cluster.diagnosis.ZoneDiagnosis;
@@ -13,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +43,7 @@ final class Tally {
             }
             // Equal topics are usually the same objects, which makes the comparison quick.
             round.views()
-                    .forEach((node, view) -> now.add(List.of(node, view.getTopicsList(), view.getLocalGroupsList())));
+                    .forEach((node, view) -> now.add(List.of(node, view.getFeatureLevel(), view.getTopicsList(), view.getLocalGroupsList())));
             if (tally == null || !now.equals(inputs)) {
                 tally = new Tally(round);
                 inputs = now;
@@ -69,6 +71,7 @@ final class Tally {
     final List<GroupView> unwell;
 
     final Optional<String> singleCopies;
+    final SortedSet<String> withCompactionOff;
     final Optional<ZoneDiagnosis> zones;
     private final Map<Integer, Share> shares = new TreeMap<>();
 
@@ -93,6 +96,7 @@ final class Tally {
                         || !view.quarantined().isEmpty())
                 .toList();
         singleCopies = SingleCopies.warning(cluster);
+        withCompactionOff = CompactionDiagnosis.topicsWithCompactionOff(round.views().values());
         zones = ZoneDiagnosis.of(cluster);
     }
 

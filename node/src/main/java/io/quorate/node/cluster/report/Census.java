@@ -175,6 +175,12 @@ final class Census {
                     .setIdle(facts.isIdle())
                     .setVoter(facts.isVoter());
             facts.bytes().ifPresent(log::setBytes);
+            node.reports().compaction(groupId).ifPresent(status -> {
+                // A trim inside a pack leaves its count too high.
+                long above = Math.max(0, facts.committedOffset() - Math.max(status.floor(), facts.lowWatermark()));
+                long below = Math.min(status.baseRecords(), Math.max(0, status.floor() - facts.lowWatermark()));
+                log.setCompaction(ViewCodec.toProto(status)).setRecords(below + above);
+            });
             load.addRates(log);
             return log;
         });

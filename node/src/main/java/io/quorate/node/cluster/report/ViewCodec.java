@@ -11,11 +11,14 @@ import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.ScrubView;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.v1.Clock;
+import io.quorate.v1.CompactionObstacle;
+import io.quorate.v1.CompactionProgress;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;
 import io.quorate.v1.DiskSpace;
@@ -203,7 +206,32 @@ public final class ViewCodec {
                 .setAppliedIndex(view.appliedIndex())
                 .setUncommittedMs(view.uncommittedMillis());
         view.followers().forEach(follower -> group.addFollowers(toProto(follower)));
+        view.compaction().map(ViewCodec::toProto).ifPresent(group::setCompaction);
         return group.build();
+    }
+
+    static CompactionProgress toProto(CompactionStatus status) {
+        return CompactionProgress.newBuilder()
+                .setLiveBytes(status.cleanBytes())
+                .setDirtyBytes(status.dirtyBytes())
+                .setLastSweepMs(status.lastSweepMillis())
+                .setRemovedBytes(status.lastSweepRemovedBytes())
+                .setTombstones(status.tombstones())
+                .setKeylessRecords(status.keylessRecords())
+                .setUndecodableBatches(status.undecodableBatches())
+                .setObstacle(
+                        switch (status.obstacle()) {
+                            case NONE -> CompactionObstacle.COMPACTION_OBSTACLE_UNSPECIFIED;
+                            case MEMBER_COPYING -> CompactionObstacle.COMPACTION_OBSTACLE_MEMBER_COPYING;
+                            case MEMBER_ABSENT -> CompactionObstacle.COMPACTION_OBSTACLE_MEMBER_ABSENT;
+                            case NO_TIME -> CompactionObstacle.COMPACTION_OBSTACLE_NO_TIME;
+                            case NO_ROOM -> CompactionObstacle.COMPACTION_OBSTACLE_NO_ROOM;
+                            case DAMAGED -> CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED;
+                            case FAILING -> CompactionObstacle.COMPACTION_OBSTACLE_FAILING;
+                        })
+                .addAllAwaitedNodeIds(status.awaitedNodes())
+                .setObstacleSinceMs(status.obstacleSinceMillis())
+                .build();
     }
 
     private static FollowerProgress toProto(FollowerView view) {

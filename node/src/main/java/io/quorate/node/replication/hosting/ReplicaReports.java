@@ -48,14 +48,21 @@ public final class ReplicaReports {
     /** Describes the replicas in order of group id, including those that could not be opened. */
     public List<ClusterView.GroupView> views() {
         List<ClusterView.GroupView> views = new ArrayList<>();
-        slots.values().forEach(slot -> slot.view().ifPresent(views::add));
+        slots.values().forEach(slot -> viewOf(slot).ifPresent(views::add));
         views.sort(Comparator.comparingLong(ClusterView.GroupView::groupId));
         return views;
     }
 
     /** Describes one replica, as {@link #views} does. */
     public Optional<ClusterView.GroupView> view(long groupId) {
-        return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaSlot::view);
+        return Optional.ofNullable(slots.get(groupId)).flatMap(ReplicaReports::viewOf);
+    }
+
+    private static Optional<ClusterView.GroupView> viewOf(ReplicaSlot slot) {
+        return slot.view().map(view -> slot.replica()
+                .flatMap(HostedReplica::compaction)
+                .map(view::withCompaction)
+                .orElse(view));
     }
 
     /** Whether the registry wants a replica here whose tenure has ended, so that it has no log. */

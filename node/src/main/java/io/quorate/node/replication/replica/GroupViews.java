@@ -11,6 +11,7 @@ import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Describes a group for the cluster view, as the replica on this node sees it. */
@@ -46,7 +47,8 @@ final class GroupViews {
                 core.lastEntry().term(),
                 replica.appliedIndex(),
                 followers(core, tickMillis),
-                (long) core.ticksWithoutCommit() * tickMillis);
+                (long) core.ticksWithoutCommit() * tickMillis,
+                Optional.empty());
     }
 
     private static ReplicaRole role(Replica replica) {

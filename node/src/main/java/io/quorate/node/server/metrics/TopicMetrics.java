@@ -8,7 +8,10 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
+import io.quorate.node.api.CompactionStatus.Obstacle;
+import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.cluster.metadata.TopicName;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +54,11 @@ final class TopicMetrics {
         long led;
         long highWatermarks;
         long storedBytes;
+        final List<CompactionStatus> compacted = new ArrayList<>(0);
+
+        long sum(ToLongFunction<CompactionStatus> value) {
+            return compacted.stream().mapToLong(value).sum();
+        }
     }
 
     private static final Traffic NO_TRAFFIC = new Traffic();
@@ -90,6 +98,7 @@ final class TopicMetrics {
                     topic.led++;
                     topic.highWatermarks += group.highWatermark();
                     topic.storedBytes += logBytes.apply(group.groupId()).orElse(0);
+                    group.compaction().ifPresent(topic.compacted::add);
                 }
             }
         }
@@ -109,6 +118,7 @@ final class TopicMetrics {
         Map<String, Figures> all = figures;
         Predicate<Figures> any = topic -> true;
         Predicate<Figures> led = topic -> topic.led > 0;
+        Predicate<Figures> compacted = topic -> !topic.compacted.isEmpty();
         return List.of(
                 Snapshots.counter(
                         "quorate_topic_append_records",
@@ -134,7 +144,39 @@ final class TopicMetrics {
                         "quorate_topic_stored_bytes",
                         "Size of the logs of the partitions of a topic that this node leads."
                                 + " The sum over all nodes is the size of one copy.",
-                        values(all, led, topic -> topic.storedBytes)));
+                        values(all, led, topic -> topic.storedBytes)),
+                Snapshots.gauge(
+                        "quorate_topic_live_bytes",
+                        "Bytes that sweeps have kept, in the compacted partitions that this node leads.",
+                        values(all, compacted, topic -> topic.sum(CompactionStatus::cleanBytes))),
+                Snapshots.gauge(
+                        "quorate_topic_dirty_bytes",
+                        "Bytes that wait for a sweep, in the compacted partitions that this node leads.",
+                        values(all, compacted, topic -> topic.sum(CompactionStatus::dirtyBytes))),
+                Snapshots.gauge(
+                        "quorate_topic_keyless_records",
+                        "Records that compaction keeps because they have no key, in the partitions that this node leads.",
+                        values(all, compacted, topic -> topic.sum(CompactionStatus::keylessRecords))),
+                Snapshots.gauge(
+                        "quorate_topic_last_sweep_timestamp_seconds",
+                        "End of the latest sweep in a partition that this node leads; 0 if there was none.",
+                        values(all, compacted, TopicMetrics::lastSweepSeconds)),
+                Snapshots.gauge(
+                        "quorate_topic_compactions_waiting",
+                        "Partitions that this node leads and whose compaction waits, such as for an absent replica.",
+                        values(all, compacted, topic -> topic.sum(status -> isHeldUp(status) ? 1 : 0))));
+    }
+
+    private static long lastSweepSeconds(Figures topic) {
+        return topic.compacted.stream()
+                .mapToLong(status -> status.lastSweepMillis() / 1_000)
+                .max()
+                .orElse(0);
+    }
+
+    /** A copy that makes progress may take hours, and needs no operator. */
+    private static boolean isHeldUp(CompactionStatus status) {
+        return status.obstacle() != Obstacle.NONE && status.obstacle() != Obstacle.MEMBER_COPYING;
     }
 
     private static Map<Labels, Double> values(

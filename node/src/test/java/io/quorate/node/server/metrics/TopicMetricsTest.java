@@ -5,19 +5,25 @@ import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
+import io.quorate.node.api.CompactionStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("The metrics by topic")
 class TopicMetricsTest {
     private static final int TOPICS = 12_000;
+
+    private static final CompactionStatus WAITING = new CompactionStatus(
+            10, 100, 8, 60, 70, 9_000, 0, 4, 0, 2, CompactionStatus.Obstacle.MEMBER_ABSENT, List.of(3), 1);
 
     private final TopicMetrics metrics = new TopicMetrics();
 
@@ -50,10 +56,33 @@ class TopicMetricsTest {
         assertEquals(5, records.get(TopicMetrics.OTHER));
     }
 
+    @Test
+    @DisplayName("add up the compaction of the partitions that the node leads, and have none for other topics")
+    void compaction() {
+        GroupView led = new GroupView(1, "table", 0, ReplicaRole.LEADER, 1, 1, 0, 0, 0, List.of(1), "");
+        GroupView followed = new GroupView(2, "table", 1, ReplicaRole.FOLLOWER, 1, 2, 0, 0, 0, List.of(1), "");
+        GroupView plain = new GroupView(3, "log", 0, ReplicaRole.LEADER, 1, 1, 0, 0, 0, List.of(1), "");
+
+        metrics.update(
+                List.of("log", "table"),
+                List.of(led.withCompaction(WAITING), followed.withCompaction(WAITING), plain),
+                group -> OptionalLong.of(1));
+
+        Map<String, List<Double>> gauges = metrics.scrape().stream()
+                .filter(GaugeSnapshot.class::isInstance)
+                .collect(toMap(gauge -> gauge.getMetadata().getName(), gauge -> ((GaugeSnapshot) gauge)
+                        .getDataPoints().stream().map(point -> point.getValue()).toList()));
+        assertEquals(
+                List.of(List.of(60.0), List.of(70.0), List.of(4.0), List.of(9.0), List.of(1.0)),
+                Stream.of("live_bytes", "dirty_bytes", "keyless_records", "last_sweep_timestamp_seconds", "compactions_waiting")
+                        .map(name -> gauges.get("quorate_topic_" + name))
+                        .toList());
+    }
+
     /** Scrapes a node that leads the only partition of each topic. */
     private Map<String, Double> recordsOfTopicsFrom(int first) {
         List<GroupView> replicas = IntStream.range(first, TOPICS)
-                .mapToObj(id -> new GroupView(id, name(id), 0, ReplicaRole.LEADER, 1, 1, 0, 0, 0, List.of(1), ""))
+                .mapToObj(id -> new GroupView(id, name(id), 0, ReplicaRole.LEADER, 1, 1, 0, 0, 0, List.of(1), "").withCompaction(WAITING))
                 .toList();
         metrics.update(replicas.stream().map(GroupView::topic).toList(), replicas, group -> OptionalLong.of(1));
         return ((CounterSnapshot) metrics.scrape().get(0))

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.cli.base.Pause;
+import io.quorate.node.server.QuorateServer;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@DisplayName("An operator of a topic with the policy compact")
+@Timeout(300)
+class CompactedTopicVerbsTest {
+    @TempDir
+    static Path directory;
+
+    private static QuorateServer server;
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        server = OneNode.start(directory, Map.of("QUORATE_LOG_RETENTION_CHECK_INTERVAL_MS", "50"));
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    private static Ran run(String input, String command) {
+        Ran ran = new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", server.clientAddress()))
+                .withInput(input)
+                .run((command + " --timeout 60s").split(" ", -1));
+        assertEquals(0, ran.exitCode(), ran::toString);
+        return ran;
+    }
+
+    private static boolean says(String command, String regex) {
+        Ran ran = run("", command);
+        return Pattern.compile(regex).matcher(ran.out() + ran.err()).find();
+    }
+
+    private static void assertSays(String command, String regex) {
+        assertTrue(says(command, regex), () -> run("", command).toString());
+    }
+
+    /** A node shares its reports for a moment. */
+    private static void awaitSays(String command, String regex) {
+        while (!says(command, regex)) {
+            Pause.millis(20);
+        }
+    }
+
+    @Test
+    @DisplayName("is told its size and the command while compaction is off, and no exit code changes")
+    void off() {
+        run("", "topic create kept --set cleanup.policy=compact");
+        run(("a:" + "x".repeat(1024) + "\n").repeat(100), "append kept -k : --compression none");
+        String advice = " asks for compaction, but has it off.*\\s.*topic alter kept --set compaction=on";
+
+        awaitSays("cluster status", "(?s)topic kept \\(10\\d KiB\\)" + advice);
+        assertSays("topic describe kept --compaction", "topic kept \\(10\\d KiB\\) asks for compaction");
+        assertSays("explain kept", "(?s)topic kept" + advice);
+
+        run("", "topic alter kept --set compaction=on");
+        assertSays("cluster status -o json", "\"warnings\":\\[]");
+    }
+
+    @Test
+    @DisplayName("sees what a sweep has kept and removed, and that records without a key stay")
+    void swept() {
+        run("", "topic create table --compact --set max.compaction.lag.ms=1");
+        run("a:1\na:2\nkeyless\nb:1\n", "append table -k :");
+        run("", "append table --tombstone b");
+
+        awaitSays("read table -k : --null-value -", "^a:2\nkeyless\nb:-\n$");
+        awaitSays("topic describe table --compaction", "^table/0\t[1-9]\\d*\t0\t1\t20\\S+Z\t\\d+\n");
+        assertSays("topic describe table --compaction", "keeps the records without a key: 1; give each record a key");
+        assertSays("topic describe table -o json", "\"compaction\":\\{\"on\":true,.*\"keylessRecords\":1,");
+        assertSays("explain table", "(?s)it is compacted: \\d+ bytes are live.*the last sweep finished at 20");
+    }
+}
