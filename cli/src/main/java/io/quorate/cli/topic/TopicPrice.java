@@ -52,7 +52,7 @@ final class TopicPrice {
             return Optional.empty();
         }
         return Optional.of("this deletes the topic " + topic.name() + " and its " + count(records(tails), "record")
-                + ", for good" + notCounted(tails.keySet()));
+                + ", for good" + notCounted(tails.keySet()) + holes());
     }
 
     /** Empty if the partition has no record below the offset, or does not exist. */
@@ -71,7 +71,7 @@ final class TopicPrice {
         return deleted == 0
                 ? Optional.empty()
                 : Optional.of("this deletes " + count(deleted, "record") + " of " + name + " for good, and keeps "
-                        + count(records(tail) - deleted, "record"));
+                        + count(records(tail) - deleted, "record") + holes());
     }
 
     /** Empty unless the topic gets fewer replicas. */
@@ -85,7 +85,7 @@ final class TopicPrice {
         return Optional.of("this deletes " + (topic.replicationFactor() - left) + " of the "
                 + topic.replicationFactor() + " copies of the " + count(records(tails), "record") + " of "
                 + topic.name() + (left == 1 ? ", so one lost disk then loses records" : "")
-                + notCounted(tails.keySet()));
+                + notCounted(tails.keySet()) + holes());
     }
 
     /**
@@ -134,7 +134,7 @@ final class TopicPrice {
         return Optional.of(retention + " may delete up to " + (bytes > 0 ? "about " : "")
                 + String.format(Locale.ROOT, "%,d", sum) + " of the " + count(records(tails), "record") + " of "
                 + topic.name() + " now, for good"
-                + (doubt.isEmpty() ? "; only whole files of the log go, so it may be fewer, or none" : doubt));
+                + (doubt.isEmpty() ? "; only whole files of the log go, so it may be fewer, or none" : doubt) + holes());
     }
 
     /** Empty unless compaction starts, or may remove records earlier than it does now. */
@@ -227,6 +227,13 @@ final class TopicPrice {
         Map<Integer, T> answers = new TreeMap<>();
         pending.forEach((partition, answer) -> answer.join().ifPresent(value -> answers.put(partition, value)));
         return answers;
+    }
+
+    /** The counts are those of offsets. */
+    private String holes() {
+        return topic.settings().containsKey(TopicSetting.COMPACTION.name())
+                ? "; that counts the records that compaction has removed, too"
+                : "";
     }
 
     private String notCounted(Set<Integer> counted) {

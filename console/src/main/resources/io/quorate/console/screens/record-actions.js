@@ -26,7 +26,7 @@ export function append(topic) {
   const headerLines = (/** @type {string} */ text) => text.split('\n').filter(Boolean).map(line => (line.includes('=') ? line : `${line}=`));
   const recordOf = (/** @type {import('../ui/action.js').Values} */ value) => ({
     key: value('key') || undefined,
-    value: value('value'),
+    value: value('tombstone') ? null : value('value'),
     headers: headerLines(value('headers')).map(line => ({name: line.slice(0, line.indexOf('=')), value: line.slice(line.indexOf('=') + 1)})),
   });
   const chosen = param('partition');
@@ -40,6 +40,7 @@ export function append(topic) {
     fields: [
       {name: 'value', label: 'Value', type: 'lines'},
       {name: 'key', label: 'Key', placeholder: 'none', hint: chosen || topic.partitions.length === 1 ? undefined : 'The key chooses the partition.'},
+      {name: 'tombstone', label: 'Tombstone', type: 'checkbox', hint: 'The record gets no value. In a compacted topic, it deletes its key.'},
       {name: 'headers', label: 'Headers', type: 'lines', hint: 'One NAME=VALUE in each line.'},
     ],
     route: chosen ? APPEND : 'POST /v1/topics/{topic}/records',
@@ -47,7 +48,7 @@ export function append(topic) {
     headers: once,
     command: value => {
       // The command would make a record of each line, and might take a key or header for an option.
-      const [input, options] = value('value').includes('\n') || /^-/m.test(`${value('key')}\n${value('headers')}`)
+      const [input, options] = value('tombstone') || value('value').includes('\n') || /^-/m.test(`${value('key')}\n${value('headers')}`)
         ? [JSON.stringify(recordOf(value)), {input: 'json', repartition: !chosen}]
         : [value('value'), {key: value('key'), header: headerLines(value('headers'))}];
       return `printf '%s\\n' ${quote(input)} | ${quorate('append', [place], options)}`;
