@@ -76,7 +76,12 @@ class MonitoringLiveTest {
         try (QuorateClient client = cluster.connect(Duration.ofSeconds(5))) {
             cluster.createTopic(client, "orders");
             client.admin().createTopic("one-copy", 3, 1);
-            client.admin().createTopic("table", 1, 3, TopicOptions.NONE.withSettings(Map.of("cleanup.policy", "compact", "compaction", "on")));
+            client.admin()
+                    .createTopic(
+                            "table",
+                            1,
+                            3,
+                            TopicOptions.NONE.withSettings(Map.of("cleanup.policy", "compact", "compaction", "on")));
             try (NumberedLoad load = new NumberedLoad(client, "orders", 0, 50);
                     GroupConsumer member = client.consumer("billing", "orders", ConsumerConfig.DEFAULT)) {
                 Await.until("the group reads", LIMIT, () -> !member.poll(LIMIT).isEmpty());

@@ -262,10 +262,12 @@ class UpgradeLiveTest {
     }
 
     @Test
-    @DisplayName("keeps every record of a topic with the policy compact after the upgrade, until compaction is switched on")
+    @DisplayName(
+            "keeps every record of a topic with the policy compact after the upgrade, until compaction is switched on")
     void compactPolicy() throws Exception {
         released = launcherOf(ReleasedBuild.THIRD);
-        String lines = Files.writeString(directory.resolve("lines"), "a:1\na:2\nb:1\n").toString();
+        String lines =
+                Files.writeString(directory.resolve("lines"), "a:1\na:2\nb:1\n").toString();
         List<String> policies = List.of("compact", "compact,delete");
         try (LiveCluster started = LiveCluster.start(directory, 1, SMALL_SEGMENTS, released)) {
             cluster = started;

@@ -76,9 +76,8 @@ final class KafkaClient implements Contender.Client {
 
     @Override
     public void append(byte[] record, Consumer<@Nullable Exception> done) {
-        byte[] key = partitions > 1 || liveKeys > 0
-                ? Contender.key(liveKeys > 0 ? random.nextInt(liveKeys) : ++keys)
-                : null;
+        byte[] key =
+                partitions > 1 || liveKeys > 0 ? Contender.key(liveKeys > 0 ? random.nextInt(liveKeys) : ++keys) : null;
         producer.send(new ProducerRecord<>(topic, key, record), (result, failure) -> done.accept(failure));
     }
 
@@ -87,7 +86,8 @@ final class KafkaClient implements Contender.Client {
         if (liveKeys == 0) {
             List<AlterConfigOp> changes = Stream.of(
                             new ConfigEntry("cleanup.policy", "compact"),
-                            new ConfigEntry("segment.bytes", String.valueOf(Math.max(1 << 20, (16 << 20) / partitions))))
+                            new ConfigEntry(
+                                    "segment.bytes", String.valueOf(Math.max(1 << 20, (16 << 20) / partitions))))
                     .map(entry -> new AlterConfigOp(entry, AlterConfigOp.OpType.SET))
                     .toList();
             admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), changes))

@@ -30,7 +30,8 @@ final class KafkaSource implements Source {
 
     private long passes;
 
-    KafkaSource(List<String> bootstrap, String topic, int partitions, boolean follows, boolean discards, boolean hasHoles) {
+    KafkaSource(
+            List<String> bootstrap, String topic, int partitions, boolean follows, boolean discards, boolean hasHoles) {
         Class<?> deserializer = discards ? ByteBufferDeserializer.class : ByteArrayDeserializer.class;
         this.consumer = new KafkaConsumer<>(Map.of(
                 "bootstrap.servers",

@@ -227,7 +227,10 @@ public final class ClusterProbe implements AutoCloseable {
         answers.values().stream()
                 .flatMap(answer -> answer.getPartitionsList().stream())
                 .filter(PartitionSummary::hasBytes)
-                .forEach(each -> summaries.merge(each.getPartition(), each, BinaryOperator.maxBy(Comparator.comparingLong(PartitionSummary::getBytes))));
+                .forEach(each -> summaries.merge(
+                        each.getPartition(),
+                        each,
+                        BinaryOperator.maxBy(Comparator.comparingLong(PartitionSummary::getBytes))));
         return summaries;
     }
 

@@ -78,7 +78,8 @@ public final class StatusVerb extends ClientVerb {
     }
 
     private List<String> ofCompaction(Collection<String> topics, ClusterProbe probe) {
-        Map<String, Long> sizes = topics.isEmpty() ? Map.of() : probe.topicSizes(bootstrap().addresses(), timeout());
+        Map<String, Long> sizes =
+                topics.isEmpty() ? Map.of() : probe.topicSizes(bootstrap().addresses(), timeout());
         List<String> warnings = new ArrayList<>();
         for (String topic : topics) {
             Long bytes = sizes.get(topic);

@@ -20,7 +20,8 @@ import java.util.OptionalLong;
  */
 record CompactionReport(TopicInfo topic, Map<Integer, PartitionSummary> summaries) {
     Table table() {
-        Table table = new Table("PARTITION", ">LIVE BYTES", ">DIRTY BYTES", ">TOMBSTONES", "LAST SWEEP", ">REMOVED BYTES");
+        Table table =
+                new Table("PARTITION", ">LIVE BYTES", ">DIRTY BYTES", ">TOMBSTONES", "LAST SWEEP", ">REMOVED BYTES");
         for (int number = 0; number < topic.partitions().size(); number++) {
             String name = topic.name() + "/" + number;
             PartitionSummary summary = summaries.getOrDefault(number, PartitionSummary.getDefaultInstance());
@@ -73,6 +74,7 @@ record CompactionReport(TopicInfo topic, Map<Integer, PartitionSummary> summarie
                     "lastSweepMs", progress.getLastSweepMs(),
                     "removedBytes", progress.getRemovedBytes()));
         });
-        return Json.object("on", TopicOutput.settingsOf(topic).isCompacted(), "partitions", partitions, "notes", notes());
+        return Json.object(
+                "on", TopicOutput.settingsOf(topic).isCompacted(), "partitions", partitions, "notes", notes());
     }
 }

@@ -134,7 +134,8 @@ final class TopicPrice {
         return Optional.of(retention + " may delete up to " + (bytes > 0 ? "about " : "")
                 + String.format(Locale.ROOT, "%,d", sum) + " of the " + count(records(tails), "record") + " of "
                 + topic.name() + " now, for good"
-                + (doubt.isEmpty() ? "; only whole files of the log go, so it may be fewer, or none" : doubt) + holes());
+                + (doubt.isEmpty() ? "; only whole files of the log go, so it may be fewer, or none" : doubt)
+                + holes());
     }
 
     /** Empty unless compaction starts, or may remove records earlier than it does now. */

@@ -35,7 +35,8 @@ class StreamsTest {
             List.of("the quick brown fox jumps over a lazy dog and runs far away".split(" "));
 
     @AutoClose
-    private final TestCluster cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
+    private final TestCluster cluster =
+            TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
 
     @AutoClose
     private final KafkaProducer<String, String> producer = new JavaClients(cluster.kafkaAddress()).producer(Map.of());

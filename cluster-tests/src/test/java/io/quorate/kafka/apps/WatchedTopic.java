@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.apps;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.Admin;
+import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.ReadConsistency;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;

@@ -70,7 +70,8 @@ class CompactedTopicTest {
                     .orElseThrow()
                     .kill();
             write(key -> key % 5 == 0, "third");
-            consumer.await("it has the next table", () -> fold(Seen.by(consumer)).equals(table));
+            consumer.await(
+                    "it has the next table", () -> fold(Seen.by(consumer)).equals(table));
             consumer.finish();
             seen.addAll(Seen.by(consumer));
         }
@@ -106,7 +107,9 @@ class CompactedTopicTest {
                         // A producer compresses only what gets smaller.
                         String text = value.repeat(8);
                         sent.add(producer.send(
-                                value.isEmpty() ? LogRecord.tombstone(name) : LogRecord.of(name, text.getBytes(UTF_8))));
+                                value.isEmpty()
+                                        ? LogRecord.tombstone(name)
+                                        : LogRecord.of(name, text.getBytes(UTF_8))));
                         table.put(key, text);
                     }
                 }

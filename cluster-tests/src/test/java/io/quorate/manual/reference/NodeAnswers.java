@@ -46,7 +46,13 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
                 .withSetting("disk.critical_free_bytes", "1");
         HttpClient http = HttpClient.newHttpClient();
         try (TestCluster cluster = TestCluster.start(config)) {
-            cluster.client().admin().createTopic("demo", 1, 3, TopicOptions.NONE.withSettings(Map.of("cleanup.policy", "compact", "compaction", "on")));
+            cluster.client()
+                    .admin()
+                    .createTopic(
+                            "demo",
+                            1,
+                            3,
+                            TopicOptions.NONE.withSettings(Map.of("cleanup.policy", "compact", "compaction", "on")));
             String metrics = Await.value("the nodes serve " + LATE_METRICS, LIMIT, () -> Optional.of(
                             cluster.nodes().stream()
                                     .map(node -> get(http, node, "/metrics").orElse(""))

@@ -31,7 +31,8 @@ class CompactionExplainedTest {
         topic.put("last", "x");
 
         topic.await("a reason", () -> !reasons().isEmpty());
-        assertEquals(List.of("tombstones stay until node " + away.id().value() + " can confirm the last sweep"), reasons());
+        assertEquals(
+                List.of("tombstones stay until node " + away.id().value() + " can confirm the last sweep"), reasons());
 
         away.start();
         topic.await("no reason", () -> reasons().isEmpty());
@@ -40,7 +41,8 @@ class CompactionExplainedTest {
     private List<String> reasons() {
         Map<Integer, DescribeClusterResponse> views = new TreeMap<>();
         cluster.running()
-                .forEach(node -> views.put(node.id().value(), ViewCodec.toProto(node.api().view(), "1", "")));
+                .forEach(node -> views.put(
+                        node.id().value(), ViewCodec.toProto(node.api().view(), "1", "")));
         return TopicDiagnosis.of(new Evidence(views, Map.of()), "table", OptionalInt.of(0)).get(0).findings().stream()
                 .filter(finding -> finding.cause() == Finding.Cause.COMPACTION_WAITS)
                 .map(Finding::sentence)

@@ -179,7 +179,9 @@ public final class CompactionDiagnosis {
                 Cause.COMPACTION_WAITS,
                 passes ? Severity.INFO : Severity.WARNING,
                 sentence,
-                progress.getObstacleSinceMs() == 0 ? List.of() : List.of("since " + time(progress.getObstacleSinceMs())),
+                progress.getObstacleSinceMs() == 0
+                        ? List.of()
+                        : List.of("since " + time(progress.getObstacleSinceMs())),
                 remedy));
     }
 

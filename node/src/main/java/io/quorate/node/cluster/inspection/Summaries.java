@@ -98,7 +98,10 @@ record Summaries(Round round, Tally tally, Map<Long, LogReport> logs) {
     /** A summary has no policy, so it must not show a retention that the policy holds off. */
     private static TopicConfig limitsInEffect(Topic topic) {
         return CompactionDiagnosis.settingsOf(topic).isOnlyCompact()
-                ? topic.getConfig().toBuilder().setRetentionMs(0).setRetentionBytes(0).build()
+                ? topic.getConfig().toBuilder()
+                        .setRetentionMs(0)
+                        .setRetentionBytes(0)
+                        .build()
                 : topic.getConfig();
     }
 

@@ -43,7 +43,8 @@ final class Tally {
             }
             // Equal topics are usually the same objects, which makes the comparison quick.
             round.views()
-                    .forEach((node, view) -> now.add(List.of(node, view.getFeatureLevel(), view.getTopicsList(), view.getLocalGroupsList())));
+                    .forEach((node, view) -> now.add(
+                            List.of(node, view.getFeatureLevel(), view.getTopicsList(), view.getLocalGroupsList())));
             if (tally == null || !now.equals(inputs)) {
                 tally = new Tally(round);
                 inputs = now;
@@ -96,7 +97,8 @@ final class Tally {
                         || !view.quarantined().isEmpty())
                 .toList();
         singleCopies = SingleCopies.warning(cluster);
-        withCompactionOff = CompactionDiagnosis.topicsWithCompactionOff(round.views().values());
+        withCompactionOff =
+                CompactionDiagnosis.topicsWithCompactionOff(round.views().values());
         zones = ZoneDiagnosis.of(cluster);
     }
 

@@ -74,7 +74,12 @@ class TopicMetricsTest {
                         .getDataPoints().stream().map(point -> point.getValue()).toList()));
         assertEquals(
                 List.of(List.of(60.0), List.of(70.0), List.of(4.0), List.of(9.0), List.of(1.0)),
-                Stream.of("live_bytes", "dirty_bytes", "keyless_records", "last_sweep_timestamp_seconds", "compactions_waiting")
+                Stream.of(
+                                "live_bytes",
+                                "dirty_bytes",
+                                "keyless_records",
+                                "last_sweep_timestamp_seconds",
+                                "compactions_waiting")
                         .map(name -> gauges.get("quorate_topic_" + name))
                         .toList());
     }
@@ -82,7 +87,8 @@ class TopicMetricsTest {
     /** Scrapes a node that leads the only partition of each topic. */
     private Map<String, Double> recordsOfTopicsFrom(int first) {
         List<GroupView> replicas = IntStream.range(first, TOPICS)
-                .mapToObj(id -> new GroupView(id, name(id), 0, ReplicaRole.LEADER, 1, 1, 0, 0, 0, List.of(1), "").withCompaction(WAITING))
+                .mapToObj(id -> new GroupView(id, name(id), 0, ReplicaRole.LEADER, 1, 1, 0, 0, 0, List.of(1), "")
+                        .withCompaction(WAITING))
                 .toList();
         metrics.update(replicas.stream().map(GroupView::topic).toList(), replicas, group -> OptionalLong.of(1));
         return ((CounterSnapshot) metrics.scrape().get(0))
