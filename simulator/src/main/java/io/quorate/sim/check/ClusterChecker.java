@@ -151,6 +151,11 @@ public final class ClusterChecker {
         return groups.computeIfAbsent(groupId, GroupOracle::new);
     }
 
+    /** How many keys the writers of a group use; 0 unless its topic may be compacted. */
+    public int keysOf(long groupId) {
+        return Optional.ofNullable(groups.get(groupId)).flatMap(GroupOracle::table).map(TableOracle::keys).orElse(0);
+    }
+
     public Collection<GroupOracle> oracles() {
         return Collections.unmodifiableCollection(groups.values());
     }
@@ -292,6 +297,13 @@ public final class ClusterChecker {
         if (isChecked(groupId)) {
             oracle(groupId).onSnapshot(node, last, state);
             wire.onSnapshot(groupId, last);
+        }
+    }
+
+    /** A replica holds a new base, or has found one on its disk. */
+    public void onBase(NodeId member, long groupId, BaseChecker.Held base) {
+        if (isChecked(groupId)) {
+            oracle(groupId).bases().onBase(member, base, replicas(groupId));
         }
     }
 

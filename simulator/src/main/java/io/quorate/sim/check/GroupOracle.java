@@ -3,6 +3,7 @@ package io.quorate.sim.check;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.api.Marks;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -29,12 +31,34 @@ public final class GroupOracle {
 
     private final AcceptedLosses losses;
 
+    private final BaseChecker bases;
+    private Optional<TableOracle> table = Optional.empty();
     private long trimmedTo;
     private long lowWatermark;
 
     GroupOracle(long groupId) {
         this.groupId = groupId;
         this.losses = new AcceptedLosses(groupId);
+        this.bases = new BaseChecker(groupId);
+    }
+
+    /** Lets the writers use this many keys, and lets readers meet holes. Call it before the first record. */
+    public void expectCompaction(int keys) {
+        table = Optional.of(new TableOracle(groupId, keys));
+    }
+
+    /** Empty unless the topic may be compacted. */
+    public Optional<TableOracle> table() {
+        return table;
+    }
+
+    public BaseChecker bases() {
+        return bases;
+    }
+
+    /** Whether a replica with these marks must have a record in this range, unless it is trimmed. */
+    public boolean keepsAny(long from, long until, Marks marks) {
+        return table.map(all -> all.firstKept(from, until, marks).isPresent()).orElse(from < until);
     }
 
     public AcceptedLosses losses() {
@@ -72,17 +96,19 @@ public final class GroupOracle {
                 last);
     }
 
-    /** A snapshot replaces the member's log. It must cover only trimmed records, because it holds none. */
+    /** A snapshot replaces the member's log. It holds no records, so they must be trimmed or in its base. */
     void onInstalled(NodeId node, EntryId last) {
+        long floor = bases.heldBy(node).floor();
         require(
                 last.index() <= committed.size()
-                        && committed.get((int) last.index() - 1).nextOffset() <= lowWatermark,
+                        && committed.get((int) last.index() - 1).nextOffset() <= Math.max(lowWatermark, floor),
                 Invariant.KEPT_IS_EVERYWHERE,
-                "%s of group %d replaces its log with a snapshot of %s, but the low-water mark is only %d",
+                "%s of group %d replaces its log with a snapshot of %s, but the low-water mark is only %d, and its floor %d",
                 node,
                 groupId,
                 last,
-                lowWatermark);
+                lowWatermark,
+                floor);
     }
 
     /** Returns whether this index was applied for the first time anywhere. */
@@ -137,6 +163,7 @@ public final class GroupOracle {
         committed.add(entry);
         if (entry.type() == EntryType.RECORDS) {
             records.add(entry);
+            table.ifPresent(all -> all.onCommitted(entry));
         } else if (entry.type() == EntryType.COMMAND && nextOffset > 0) {
             // The registry and the coordinators have other commands, but no records.
             // A trim command (docs/internals/formats.md): version, kind, low-water mark, first index.

@@ -3,11 +3,12 @@ package io.quorate.sim.check;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.sim.invariant.Invariant;
 import java.util.List;
 
-/** Checks that one reader of a partition gets the committed batches, in order and without gaps. */
+/** Checks that one reader of a partition gets the committed batches, in order, and without gaps but those of compaction. */
 public final class ReadChecker {
     private final GroupOracle oracle;
     private final String reader;
@@ -31,6 +32,15 @@ public final class ReadChecker {
                 position,
                 lowWatermark,
                 oracle.nextOffset());
+        // A replica that takes the start of its log for the low-water mark would hide its base.
+        require(
+                oracle.table().isEmpty() || lowWatermark <= oracle.lowWatermark(),
+                Invariant.KEPT_IS_EVERYWHERE,
+                "%s of group %d is told of a low-water mark of %d, but only the offsets below %d are trimmed",
+                reader,
+                oracle.groupId(),
+                lowWatermark,
+                oracle.lowWatermark());
         position = lowWatermark;
     }
 
@@ -39,7 +49,17 @@ public final class ReadChecker {
         return position;
     }
 
-    public void onBatches(List<StoredBatch> batches) {
+    public void onSlice(Slice slice) {
+        if (oracle.table().isPresent()) {
+            oracle.table().get().checkSlice(reader, position, slice);
+            position = slice.nextOffset();
+        } else {
+            onBatches(slice.batches());
+        }
+    }
+
+    void onBatches(List<StoredBatch> batches) {
+        require(!batches.isEmpty(), Invariant.READS_ARE_COMMITTED_PREFIX, "%s was given a hole at %d", reader, position);
         for (StoredBatch batch : batches) {
             int at = oracle.recordsPosition(batch.baseOffset());
             require(

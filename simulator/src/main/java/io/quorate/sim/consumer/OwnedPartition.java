@@ -12,7 +12,6 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Slice;
-import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
@@ -21,7 +20,6 @@ import io.quorate.sim.check.ReadChecker;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.workload.ClientPort;
 import io.quorate.sim.workload.Clients;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
@@ -154,8 +152,7 @@ final class OwnedPartition {
 
         @Override
         public void onSlice(Slice slice) {
-            List<StoredBatch> received = List.copyOf(slice.batches());
-            advance(() -> reader.onBatches(received));
+            advance(() -> reader.onSlice(slice));
         }
 
         @Override

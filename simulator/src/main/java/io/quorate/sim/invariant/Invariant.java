@@ -61,8 +61,20 @@ public enum Invariant {
     STATE_MACHINE_SAFETY,
     /** P2: the offsets of a partition have no gaps. */
     OFFSETS_DENSE,
-    /** P2: a snapshot replaces only trimmed records, so every replica gets all others. */
+    /** P2: the log and the base of each replica together cover all records that are not trimmed, also on its disk. */
     KEPT_IS_EVERYWHERE,
+    /** A reader misses only records that a later one below the floor replaces, and tombstones below the horizon. */
+    ONLY_REPLACED_IS_DROPPED,
+    /** No record is served that one below the swept offset replaces. */
+    SWEPT_IS_GONE,
+    /** A read to the end, folded by key, equals the history folded by key, unless the reader is told of missed deletions. */
+    TABLE_IS_WHOLE,
+    /** No record is compacted before its lag, or that was appended since compaction was last on. */
+    COMPACTS_ONLY_AS_SET,
+    /** A tombstone stays until every member has had a sweep over it, and then for its retention. */
+    TOMBSTONE_STAYS_ITS_TIME,
+    /** A look-up finds the key's last record below the end that it names. A linearizable one covers all that was acknowledged. */
+    VALUE_IS_THE_LATEST,
     /** P5: generations never decrease along a log. */
     GENERATION_MONOTONIC,
     /** P5: a batch is acknowledged in the generation in which it was appended, or as a duplicate. */
@@ -132,7 +144,7 @@ public enum Invariant {
     AUDIT_LOG_IS_COMPLETE,
     /** After a recovery, the cluster has every acknowledged record and topic for which the plan has vouched. */
     PLAN_IS_TRUE,
-    /** A reader is told if, and only if, a recovery has lost records that it has seen. */
+    /** A reader is told if, and only if, a recovery has lost records that it has seen. It is also told of missed deletions. */
     READER_IS_WARNED,
     /** A node from before a recovery stops when it meets the recovered cluster, and says why. */
     OLD_NODE_STOPS,

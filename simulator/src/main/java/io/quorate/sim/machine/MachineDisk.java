@@ -3,6 +3,7 @@ package io.quorate.sim.machine;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.StorageException;
@@ -10,6 +11,8 @@ import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.logstore.sim.SimulatedDisk.Operation;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.DirectoryShelf;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.HardState;
@@ -17,6 +20,7 @@ import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.model.DurableImages;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -25,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +70,7 @@ public final class MachineDisk {
 
     private boolean forceFails;
     private boolean everRotted;
+    private boolean everFilled;
 
     /** @param onPowerLost called during the disk operation in which the power fails */
     MachineDisk(String clusterId, int nodeId, LogStoreConfig config, Prng prng, Runnable onPowerLost) {
@@ -191,6 +197,11 @@ public final class MachineDisk {
     /** Fills the disk, as another program would, until only {@code bytes} are free. */
     public void leaveFree(long bytes) {
         current.leaveFree(bytes);
+        everFilled = true;
+    }
+
+    public boolean everFilled() {
+        return everFilled;
     }
 
     /** Undoes {@link #leaveFree}. */
@@ -345,6 +356,52 @@ public final class MachineDisk {
                 .map(Long::valueOf)
                 .sorted()
                 .toList();
+    }
+
+    public List<String> filesOfBase(long groupId) {
+        return current.list(baseOf(groupId));
+    }
+
+    private static Path baseOf(long groupId) {
+        return DataDirectory.baseDirectory(DATA_DIRECTORY, groupId);
+    }
+
+    /** The newest base of the group as a power failure would leave it now, with all rot undone. */
+    public Optional<Base> forcedBase(long groupId) {
+        return Base.newestOn(new DirectoryShelf(current.forcedOnly(baseOf(groupId)), baseOf(groupId)));
+    }
+
+    /** Flips a bit in a file of a base. Returns false if that place is not durable. */
+    public boolean rotBase(long groupId, String name, Prng where) {
+        Path file = baseOf(groupId).resolve(name);
+        boolean rotted = current.rot(file, where.nextInt(current.contents(file).length), 1, 1 << where.nextInt(8));
+        everRotted |= rotted;
+        return rotted;
+    }
+
+    /** Passes on every file of the data directory, with its bytes as text. */
+    public void forEachFile(BiConsumer<Path, String> visitor) {
+        forEachFile(DATA_DIRECTORY, visitor);
+    }
+
+    private void forEachFile(Path directory, BiConsumer<Path, String> visitor) {
+        for (String name : current.list(directory)) {
+            Path path = directory.resolve(name);
+            if (isFile(path)) {
+                visitor.accept(path, new String(current.contents(path), StandardCharsets.ISO_8859_1));
+            } else {
+                forEachFile(path, visitor);
+            }
+        }
+    }
+
+    private boolean isFile(Path path) {
+        try {
+            current.list(path);
+            return false;
+        } catch (UncheckedIOException noDirectory) {
+            return true;
+        }
     }
 
     /** The first index of the newest segment of a group's log; 0 if there is none. */

@@ -5,6 +5,7 @@ import io.quorate.logstore.Damage;
 import io.quorate.logstore.DiskFullException;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.LostRecords;
+import io.quorate.node.replication.base.Base;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.FollowerCause;
@@ -15,6 +16,7 @@ import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
+import io.quorate.sim.check.BaseChecker;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
@@ -74,6 +76,12 @@ final class NodeObserver implements ReplicaObserver {
             world.watch().beforeOpened(member, groupId, disk.forced(groupId));
         }
         world.verdict().judge(() -> world.checker().onOpened(member, groupId, membership));
+        // The last process may have ended before it could report its base.
+        if (!disk.filesOfBase(groupId).isEmpty()) {
+            disk.forcedBase(groupId)
+                    .map(Base::manifest)
+                    .ifPresent(found -> onBase(groupId, found.floor(), found.sweptOffset(), found.horizon()));
+        }
     }
 
     @Override
@@ -199,6 +207,9 @@ final class NodeObserver implements ReplicaObserver {
         } else if (event instanceof RaftEvent.SnapshotInstalled) {
             world.sightings().met(RareState.SNAPSHOT_INSTALLED);
             metIfCoordinator(groupId, RareState.COORDINATOR_INSTALLED_SNAPSHOT);
+            if (!disk.filesOfBase(groupId).isEmpty()) {
+                world.sightings().met(RareState.SNAPSHOT_INSTALLED_ON_BASE);
+            }
         } else if (event instanceof RaftEvent.Quiesced) {
             world.sightings().met(RareState.GROUP_BECAME_IDLE);
         } else if (event instanceof RaftEvent.Woken woken) {
@@ -243,6 +254,17 @@ final class NodeObserver implements ReplicaObserver {
     @Override
     public void onSnapshot(long groupId, EntryId last, Payload state) {
         world.verdict().judge(() -> world.checker().onSnapshot(member(groupId), groupId, last, state));
+    }
+
+    @Override
+    public void onBase(long groupId, long floor, long sweptOffset, long horizon) {
+        BaseChecker.Held base = new BaseChecker.Held(floor, sweptOffset, horizon);
+        world.trace().fold(id + " " + base);
+        note("g" + groupId + " has the base " + base);
+        if (sweptOffset > 0) {
+            world.sightings().met(horizon > 0 ? RareState.TOMBSTONE_REMOVED : RareState.BASE_SWEPT);
+        }
+        world.verdict().judge(() -> world.checker().onBase(member(groupId), groupId, base));
     }
 
     @Override

@@ -163,7 +163,10 @@ final class ClusterClients {
         List<StoredBatch> log = List.of();
         for (NodeId holder : replicasOf(clients.partition())) {
             log = clients.readAll(cluster, List.of(cluster.nodeOf(holder)));
-            clients.history().checkKept(promised, log);
+            clients.history().checkKept(promised, log, clients.horizon());
+        }
+        if (clients.horizon() > 0) {
+            cluster.sightings.met(RareState.COMPACTED_TOPIC_CHECKED);
         }
         users.group().check(committed.get(0), log);
         if (clients.checkReader(cluster, log)) {

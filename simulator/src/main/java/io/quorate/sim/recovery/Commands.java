@@ -36,9 +36,12 @@ final class Commands {
     private final UncheckedCluster cluster;
     private final ClusterClients clients;
     private final Faults faults;
+    private final boolean compacts;
     private int topics;
 
-    Commands(UncheckedCluster cluster, ClusterClients clients, Faults faults) {
+    /** @param compacts whether two topics of three are compacted */
+    Commands(UncheckedCluster cluster, ClusterClients clients, Faults faults, boolean compacts) {
+        this.compacts = compacts;
         this.cluster = cluster;
         this.clients = clients;
         this.faults = faults;
@@ -134,11 +137,13 @@ final class Commands {
     }
 
     void createTopic(int replicas) {
-        String name = "topic-" + topics++;
+        boolean isCompacted = compacts && topics % 3 != 2;
+        String name = isCompacted ? KeyedRecords.topic(topics++) : "topic-" + topics++;
+        TopicSettings settings = isCompacted ? KeyedRecords.SETTINGS : TopicSettings.DEFAULT;
         this.<ClusterView.TopicView>send(
                 "create " + name + " with " + replicas,
                 RareState.OPERATOR_CHANGED_TOPICS,
-                (node, answer) -> node.createTopic(name, 1, replicas, TopicSettings.DEFAULT, answer));
+                (node, answer) -> node.createTopic(name, 1, replicas, settings, answer));
     }
 
     private void alter(String topic, int partitions, int replicas, RareState accepted) {

@@ -5,6 +5,7 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
@@ -34,6 +35,8 @@ import java.util.stream.Stream;
  */
 public final class OperatorRun {
     private static final int STEP_MILLIS = 2 * UncheckedCluster.STEP_MILLIS;
+    private static final long COMPACTION_SALT = 0x5461626C65L;
+    private static final int COMPACTION_IN_ONE_RUN_OF = 3;
     private static final int STATUS_EVERY_STEPS = 12;
     private static final int MEND_EVERY_MILLIS = 400;
     private static final int WHOLE_WITHIN_MILLIS = 40_000;
@@ -55,9 +58,11 @@ public final class OperatorRun {
     private final Commands commands;
     private final OfflineCommands offline;
     private final int founders;
+    private final boolean compacts;
     private long slowestConvergenceMillis;
 
-    private OperatorRun(long seed, Timeline timeline) {
+    private OperatorRun(long seed, boolean compacts, Timeline timeline) {
+        this.compacts = compacts;
         Prng prng = new Prng(seed);
         SimulationOptions options =
                 SimulationOptions.draw(prng.split(), Set.of()).withDefaultTimeouts();
@@ -67,7 +72,7 @@ public final class OperatorRun {
         faults = new Faults(cluster, clients);
         voters = new VoterChecker(cluster, faults);
         health = new HealthChecker(cluster, faults);
-        commands = new Commands(cluster, clients, faults);
+        commands = new Commands(cluster, clients, faults, compacts);
         offline = new OfflineCommands(cluster, clients, faults, voters, this::work);
         cluster.nodes.forEach(node -> node.observe(voters));
     }
@@ -79,13 +84,22 @@ public final class OperatorRun {
 
     /** @throws Violation at the first broken promise */
     public static SimulationReport run(long seed, Timeline timeline) {
-        return new OperatorRun(seed, timeline).run(seed);
+        return run(seed, drawsCompaction(seed), timeline);
+    }
+
+    /** @param compacts whether most topics are compacted */
+    public static SimulationReport run(long seed, boolean compacts, Timeline timeline) {
+        return new OperatorRun(seed, compacts, timeline).run(seed);
+    }
+
+    private static boolean drawsCompaction(long seed) {
+        return new Prng(seed ^ COMPACTION_SALT).nextInt(COMPACTION_IN_ONE_RUN_OF) == 0;
     }
 
     /** Runs a seed, and returns its timeline and its report or failure. */
     public static String describe(long seed) {
         Timeline timeline = new Timeline(true);
-        OperatorRun run = new OperatorRun(seed, timeline);
+        OperatorRun run = new OperatorRun(seed, drawsCompaction(seed), timeline);
         String outcome;
         try {
             outcome = run.run(seed).toString();
@@ -137,6 +151,10 @@ public final class OperatorRun {
         victim.ifPresent(faults::kill);
         cluster.await(
                 "a leader", () -> cluster.leaderOf(GroupName.METADATA.groupId()).isPresent());
+        // A founder that has died keeps the new features off.
+        if (compacts && victim.isEmpty()) {
+            cluster.await("the feature of compaction", () -> cluster.registry().orElseThrow().featureLevel() >= Feature.COMPACTION.level());
+        }
         commands.createTopic(3);
         commands.createTopic(cluster.oneIn(2) ? 1 : 3);
         if (cluster.oneIn(2)) {

@@ -26,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -45,6 +46,8 @@ final class PartitionClients {
     /** The batches that the reader has got, from offset 0 on. */
     private final List<StoredBatch> seen = new ArrayList<>();
 
+    private long horizon;
+
     private long acknowledged;
     private long producerId;
     private long sequence;
@@ -59,6 +62,15 @@ final class PartitionClients {
 
     TopicPartition partition() {
         return partition;
+    }
+
+    boolean isCompacted() {
+        return KeyedRecords.isCompacted(partition.topic());
+    }
+
+    /** The highest horizon since {@link #readAll} was last called. */
+    long horizon() {
+        return horizon;
     }
 
     PartitionHistory history() {
@@ -85,6 +97,9 @@ final class PartitionClients {
     private Payload batch(long producer, long first) {
         RecordBatchBuilder builder = new RecordBatchBuilder(256);
         String value = prng.nextLong() + ".".repeat(prng.nextInt(VALUE_BYTES_MAX));
+        if (isCompacted()) {
+            return KeyedRecords.batch(producer, first, value.getBytes(StandardCharsets.UTF_8), prng);
+        }
         builder.append(NodeClock.START_MILLIS, null, value.getBytes(StandardCharsets.UTF_8));
         return Payload.wrap(builder.build(producer, 0, first));
     }
@@ -150,6 +165,7 @@ final class PartitionClients {
             public void onSlice(Slice slice) {
                 slice.batches().forEach(history::onRead);
                 all.addAll(slice.batches());
+                horizon = Math.max(horizon, slice.marks().horizon());
             }
 
             @Override
@@ -173,6 +189,7 @@ final class PartitionClients {
 
     /** Returns the whole log, as the first of these nodes serves it. */
     List<StoredBatch> readAll(UncheckedCluster cluster, List<UncheckedNode> nodes) {
+        horizon = 0;
         Result<List<StoredBatch>> all = ask(cluster, nodes, new ReadSpec.From.Earliest());
         if (all instanceof Result.Ok<List<StoredBatch>> log) {
             return log.value();
@@ -209,18 +226,19 @@ final class PartitionClients {
     boolean checkReader(UncheckedCluster cluster, List<StoredBatch> log) {
         Result<List<StoredBatch>> resumed = ask(cluster, cluster.nodes, position());
         boolean isWarned = resumed.isRefusedAs(Reason.HISTORY_CHANGED);
-        Map<Long, StoredBatch> stored = new TreeMap<>();
+        NavigableMap<Long, StoredBatch> stored = new TreeMap<>();
         log.forEach(entry -> stored.put(entry.baseOffset(), entry));
-        long first = log.isEmpty() ? 0 : log.get(0).baseOffset();
+        long firstStored = log.isEmpty() ? 0 : log.get(0).baseOffset();
+        long first = isCompacted() ? Math.min(firstStored, history.trimmedBelow()) : firstStored;
         // An empty record in the place of a damaged one says by itself what has happened.
         boolean hasLost = seen.stream()
-                .filter(entry -> entry.baseOffset() >= first)
+                .filter(entry -> entry.baseOffset() >= first && !mayBeCompacted(entry, stored))
                 .anyMatch(entry -> Optional.ofNullable(stored.get(entry.baseOffset()))
                         .filter(now -> now.payload().equals(entry.payload())
                                 || LossMarker.isOne(now)
                                 || LossMarker.isOne(entry))
                         .isEmpty());
-        boolean isUnchanged = seen.stream().allMatch(entry -> entry.equals(stored.get(entry.baseOffset())));
+        boolean isUnchanged = seen.stream().allMatch(entry -> entry.equals(stored.get(entry.baseOffset())) || isSurelyCompacted(entry, stored));
         Violation.require(
                 isWarned ? !isUnchanged || first > 0 : !hasLost,
                 Invariant.READER_IS_WARNED,
@@ -230,5 +248,20 @@ final class PartitionClients {
                 isWarned ? "is warned without a reason" : "crosses a break unwarned");
         seen.clear();
         return isWarned;
+    }
+
+    /** The record is gone, and the one before its place does not show that another history has given its offset again. */
+    private static boolean mayBeCompacted(StoredBatch entry, NavigableMap<Long, StoredBatch> stored) {
+        Map.Entry<Long, StoredBatch> before = stored.floorEntry(entry.baseOffset());
+        return !LossMarker.isOne(entry)
+                && KeyedRecords.sharedKeyOf(entry.payload()).isPresent()
+                && (before == null
+                        || (before.getKey() < entry.baseOffset() && before.getValue().generation() <= entry.generation()));
+    }
+
+    /** The record after its place is from its own generation. */
+    private static boolean isSurelyCompacted(StoredBatch entry, NavigableMap<Long, StoredBatch> stored) {
+        Map.Entry<Long, StoredBatch> after = stored.higherEntry(entry.baseOffset());
+        return mayBeCompacted(entry, stored) && after != null && after.getValue().generation() == entry.generation();
     }
 }

@@ -80,6 +80,10 @@ final class PartitionHistory {
         trimmedBelow = Math.max(trimmedBelow, offset);
     }
 
+    long trimmedBelow() {
+        return trimmedBelow;
+    }
+
     /** The offset after the last record that was served in this life. */
     long end() {
         return served.isEmpty() ? 0 : served.lastKey() + 1;
@@ -109,17 +113,18 @@ final class PartitionHistory {
     }
 
     /**
-     * Returns the number of acknowledged records, all of which the log has.
+     * Returns the number of acknowledged records, all of which the log has, unless they are compacted.
      *
      * @param before the promised records from before the log was read
+     * @param horizon of the replica that has served the log
      */
-    int checkKept(SortedMap<Long, Payload> before, List<StoredBatch> log) {
+    int checkKept(SortedMap<Long, Payload> before, List<StoredBatch> log, long horizon) {
         SortedMap<Long, StoredBatch> stored = new TreeMap<>();
         log.forEach(entry -> stored.put(entry.baseOffset(), entry));
         // The records that it has are compared when they are read.
         before.tailMap(trimmedBelow)
                 .forEach((offset, batch) -> Violation.require(
-                        stored.containsKey(offset),
+                        stored.containsKey(offset) || KeyedRecords.mayBeGone(offset, batch, log, horizon),
                         Invariant.ACKNOWLEDGED_IS_IN_LOG,
                         "%s lacks the record that was acknowledged at offset %d",
                         partition,

@@ -304,7 +304,7 @@ public final class RecoveryRun {
     private void check(PartitionClients partition) {
         SortedMap<Long, Payload> promised = partition.history().promised();
         List<StoredBatch> log = partition.readAll(cluster, nodes);
-        if (partition.history().checkKept(promised, log) > 0) {
+        if (partition.history().checkKept(promised, log, 0) > 0) {
             sightings.add(Sighting.SAFE_RECORD);
         }
         if (partition.checkReader(cluster, log)) {

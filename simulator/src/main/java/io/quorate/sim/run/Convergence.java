@@ -24,6 +24,7 @@ import io.quorate.sim.check.ClusterChecker;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.check.ReadChecker;
 import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Verdict;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.model.DurableImages;
@@ -264,6 +265,9 @@ final class Convergence {
         while (!read.ended && time.nowNanos() < limit) {
             runner.runUntil(time.nowNanos() + STEP_NANOS);
         }
+        read.verdict.violation().ifPresent(violation -> {
+            throw violation;
+        });
         return read;
     }
 
@@ -291,8 +295,10 @@ final class Convergence {
 
     /** Reads a partition from its start to its end. */
     private static final class FinalRead implements ReadSink {
+        /** A node would take an exception for a fault of its reader, and go on. */
+        private final Verdict verdict = new Verdict();
+
         private final ReadChecker reader;
-        private boolean begun;
         private boolean ended;
         private @Nullable Refusal refusal;
 
@@ -324,9 +330,7 @@ final class Convergence {
 
         @Override
         public void onSlice(Slice slice) {
-            // A late trim may have raised the low-water mark since these entries were read.
-            begin(Math.min(slice.marks().lowWatermark(), slice.batches().get(0).baseOffset()));
-            reader.onBatches(slice.batches());
+            verdict.judge(() -> reader.onSlice(slice));
         }
 
         @Override
@@ -336,16 +340,14 @@ final class Convergence {
 
         @Override
         public void onEnd(Marks marks) {
-            begin(marks.lowWatermark());
             ended = true;
         }
 
-        /** Moves the checker to the first offset of the log, on the first call only. */
-        private void begin(long firstOffset) {
-            if (!begun && firstOffset > 0) {
-                reader.onTrimmed(firstOffset);
+        @Override
+        public void onBegin(long firstOffset) {
+            if (firstOffset > 0) {
+                verdict.judge(() -> reader.onTrimmed(firstOffset));
             }
-            begun = true;
         }
 
         @Override

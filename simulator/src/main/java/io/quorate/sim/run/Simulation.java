@@ -34,6 +34,7 @@ import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Reduction;
 import io.quorate.sim.scenario.Scenario;
 import io.quorate.sim.scenario.SimulationOptions;
+import io.quorate.sim.table.CompactedTopic;
 import io.quorate.sim.time.Timeline;
 import io.quorate.sim.time.TraceHash;
 import io.quorate.sim.time.VirtualTime;
@@ -75,6 +76,7 @@ public final class Simulation {
     private static final long CONSUMER_SALT = 0x47726F757073L;
     private static final long KAFKA_SALT = 0x636C_6173_7369_63L;
     private static final long USER_SALT = 0x5573657273L;
+    private static final long TABLE_SALT = 0x5461626C65L;
     private static final long PLOT_SALT = 0x506C6F744FL;
     private static final long EARLIER_SALT = 0x4561726C696572L;
     private static final int DISK_CHECK_ONE_IN = 64;
@@ -107,8 +109,10 @@ public final class Simulation {
         this.scenario = scenario;
         Prng prng = new Prng(scenario.seed());
         Prng plotPrng = new Prng(scenario.seed() ^ PLOT_SALT);
-        options =
+        Prng tablePrng = new Prng(scenario.seed() ^ TABLE_SALT);
+        SimulationOptions drawn =
                 scenario.plot().shape(SimulationOptions.draw(prng.split(), scenario.allReductions()), plotPrng.split());
+        options = scenario.hasCompaction() ? drawn.compacting(tablePrng) : drawn;
         Prng sampling = prng.split();
         NodeDisks disks = new NodeDisks(nodes);
         checker = new ClusterChecker(disks, () -> sampling.nextInt(DISK_CHECK_ONE_IN) == 0);
@@ -181,6 +185,9 @@ public final class Simulation {
                 ? Optional.of(new ClosedCluster(nodes, workload, clients, new Prng(scenario.seed() ^ USER_SALT)))
                 : Optional.empty();
         users.ifPresent(workload::add);
+        if (scenario.hasCompaction()) {
+            workload.giveFirstTopicTo(new CompactedTopic(nodes, clients, trueTime, tablePrng));
+        }
         Prng lingerPrng = new Prng(scenario.seed() ^ LINGER_SALT);
         if (lingerPrng.nextInt(LINGERERS_IN_ONE_RUN_OF) == 0
                 && !scenario.reductions().contains(Reduction.NO_PLAIN_WRITERS)) {

@@ -79,6 +79,11 @@ public enum Plot {
         return this == GROWN_CLUSTER || this == CLOSED_CLUSTER || options.replicationFactor() >= REPLICAS_MIN;
     }
 
+    /** The other plots have clients or faults that rely on whole batches in the log. */
+    boolean allowsCompaction() {
+        return this != SHARED_DAMAGE && this != CLOSED_CLUSTER;
+    }
+
     static Plot drawnBy(long seed) {
         int at = new Prng(seed ^ SALT).nextInt(1_000);
         for (Plot plot : values()) {

@@ -18,6 +18,7 @@ import java.util.Set;
  *   without NO_BLACKOUT ONE_TOPIC
  *   plot STRANDED_LEADER
  *   consumer-groups
+ *   compaction
  *   faulty-millis 1800
  *   fault 1234567890 CRASH node=2 down=300 recovery=-1
  *   no-faults                                              an empty script
@@ -27,6 +28,7 @@ import java.util.Set;
  * @param reductions   the simplifications
  * @param plot         the arranged sequence of faults
  * @param hasConsumerGroups whether consumer groups read the topics
+ * @param hasCompaction whether the first topic is compacted
  * @param faultyMillis how long faults last, in virtual time; empty: the seed decides
  * @param faults       the script; empty: the seed decides
  */
@@ -35,59 +37,68 @@ public record Scenario(
         Set<Reduction> reductions,
         Plot plot,
         boolean hasConsumerGroups,
+        boolean hasCompaction,
         OptionalInt faultyMillis,
         Optional<List<Fault>> faults) {
     private static final long CONSUMERS_SALT = 0x436F6E73756D65L;
     private static final int CONSUMERS_IN_ONE_RUN_OF = 6;
+    private static final long COMPACTION_SALT = 0x436F6D70616374L;
+    private static final int COMPACTION_IN_ONE_RUN_OF = 4;
 
     public Scenario {
         reductions = reductions.isEmpty() ? EnumSet.noneOf(Reduction.class) : EnumSet.copyOf(reductions);
         faults = faults.map(List::copyOf);
     }
 
-    /** A scenario without a plot and without consumer groups. */
+    /** A scenario without a plot, consumer groups and compaction. */
     public Scenario(long seed, Set<Reduction> reductions, OptionalInt faultyMillis, Optional<List<Fault>> faults) {
-        this(seed, reductions, Plot.NONE, false, faultyMillis, faults);
+        this(seed, reductions, Plot.NONE, false, false, faultyMillis, faults);
     }
 
     /** A scenario in which the seed decides everything. */
     public static Scenario ofSeed(long seed) {
         return ofSeed(seed, Plot.drawnBy(seed))
-                .withConsumerGroups(new Prng(seed ^ CONSUMERS_SALT).nextInt(CONSUMERS_IN_ONE_RUN_OF) == 0);
+                .withConsumerGroups(new Prng(seed ^ CONSUMERS_SALT).nextInt(CONSUMERS_IN_ONE_RUN_OF) == 0)
+                .withCompaction(new Prng(seed ^ COMPACTION_SALT).nextInt(COMPACTION_IN_ONE_RUN_OF) == 0);
     }
 
-    /** A scenario in which the seed decides everything except the plot. It has no consumer groups. */
+    /** A scenario in which the seed decides everything except the plot. It has no consumer groups and no compaction. */
     public static Scenario ofSeed(long seed, Plot plot) {
-        return new Scenario(seed, EnumSet.noneOf(Reduction.class), plot, false, OptionalInt.empty(), Optional.empty());
+        return new Scenario(seed, EnumSet.noneOf(Reduction.class), plot, false, false, OptionalInt.empty(), Optional.empty());
     }
 
     public Scenario with(Reduction reduction) {
         Set<Reduction> more = EnumSet.of(reduction);
         more.addAll(reductions);
-        return new Scenario(seed, more, plot, hasConsumerGroups, faultyMillis, faults);
+        return new Scenario(seed, more, plot, hasConsumerGroups, hasCompaction, faultyMillis, faults);
     }
 
     public Scenario withPlot(Plot other) {
-        return new Scenario(seed, reductions, other, hasConsumerGroups, faultyMillis, faults);
+        return new Scenario(seed, reductions, other, hasConsumerGroups, hasCompaction, faultyMillis, faults);
     }
 
     public Scenario withConsumerGroups(boolean wanted) {
-        return new Scenario(seed, reductions, plot, wanted, faultyMillis, faults);
+        return new Scenario(seed, reductions, plot, wanted, hasCompaction, faultyMillis, faults);
     }
 
-    /** The reductions that apply. Consumer groups and users take the place of other clients, so that their runs cost no more. */
+    /** Has no effect with a plot that does not {@linkplain Plot#allowsCompaction allow it}. */
+    public Scenario withCompaction(boolean wanted) {
+        return new Scenario(seed, reductions, plot, hasConsumerGroups, wanted && plot.allowsCompaction(), faultyMillis, faults);
+    }
+
+    /** The reductions that apply. Consumer groups, users and compaction take the place of other clients, so that their runs cost no more. */
     public Set<Reduction> allReductions() {
         return hasConsumerGroups || plot == Plot.CLOSED_CLUSTER
                 ? with(Reduction.ONE_TOPIC).with(Reduction.ONE_PRODUCER).with(Reduction.NO_READERS).reductions
-                : reductions;
+                : hasCompaction ? with(Reduction.ONE_TOPIC).reductions : reductions;
     }
 
     public Scenario withFaults(List<Fault> scripted) {
-        return new Scenario(seed, reductions, plot, hasConsumerGroups, faultyMillis, Optional.of(scripted));
+        return new Scenario(seed, reductions, plot, hasConsumerGroups, hasCompaction, faultyMillis, Optional.of(scripted));
     }
 
     public Scenario withFaultyMillis(int millis) {
-        return new Scenario(seed, reductions, plot, hasConsumerGroups, OptionalInt.of(millis), faults);
+        return new Scenario(seed, reductions, plot, hasConsumerGroups, hasCompaction, OptionalInt.of(millis), faults);
     }
 
     /**
@@ -109,6 +120,7 @@ public record Scenario(
                             scenario.reductions,
                             scenario.plot,
                             scenario.hasConsumerGroups,
+                            scenario.hasCompaction,
                             scenario.faultyMillis,
                             scenario.faults);
                 case "without" -> {
@@ -118,6 +130,7 @@ public record Scenario(
                 }
                 case "plot" -> scenario = scenario.withPlot(Plot.valueOf(words[1]));
                 case "consumer-groups" -> scenario = scenario.withConsumerGroups(true);
+                case "compaction" -> scenario = scenario.withCompaction(true);
                 case "faulty-millis" -> scenario = scenario.withFaultyMillis(Integer.parseInt(words[1]));
                 case "fault" -> {
                     isScripted = true;
@@ -142,6 +155,9 @@ public record Scenario(
         }
         if (hasConsumerGroups) {
             text.append("consumer-groups\n");
+        }
+        if (hasCompaction) {
+            text.append("compaction\n");
         }
         faultyMillis.ifPresent(
                 millis -> text.append("faulty-millis ").append(millis).append('\n'));

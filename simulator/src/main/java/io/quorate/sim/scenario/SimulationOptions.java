@@ -199,6 +199,25 @@ public record SimulationOptions(
                     nameGenerations);
         }
 
+        /** The writers go on for seconds, and so through several steps of compaction. */
+        private WorkloadOptions writingSlowly() {
+            return new WorkloadOptions(
+                    producers,
+                    plainWriters,
+                    readers,
+                    batchesPerWriter,
+                    recordsMax,
+                    valueBytesMax,
+                    window,
+                    SLOW_PAUSE_MILLIS,
+                    timeoutMillis,
+                    deletesTopics,
+                    moveMillis,
+                    trimMillis,
+                    retentionBytes,
+                    nameGenerations);
+        }
+
         private WorkloadOptions trimmingEvery(int millis) {
             return new WorkloadOptions(
                     producers,
@@ -246,6 +265,8 @@ public record SimulationOptions(
     private static final int SHORT_HOUSEKEEPING_MILLIS = 300;
     private static final int PLENTY_BYTES = 1 << 20;
     private static final int TRIM_OFTEN_MILLIS = 400;
+    private static final int SLOW_PAUSE_MILLIS = 300;
+    private static final int COMPACTING_FAULTY_MILLIS = 6_000;
 
     /** The largest batch that the nodes accept. The writers' batches are much smaller. */
     public static final int MAX_BATCH_BYTES = 64 << 10;
@@ -487,6 +508,31 @@ public record SimulationOptions(
                 blackout,
                 retentionMillis,
                 clockErrorMillisMax);
+    }
+
+    /** A copy in which compaction gets far. Most such runs have no trims, which would leave it few records, and right clocks. */
+    public SimulationOptions compacting(Prng prng) {
+        return new SimulationOptions(
+                nodes,
+                topics,
+                partitions,
+                replicationFactor,
+                Math.max(faultyMillis, COMPACTING_FAULTY_MILLIS),
+                tickMillis,
+                raft,
+                logStore,
+                diskLimits,
+                Math.min(housekeepingMillis, SHORT_HOUSEKEEPING_MILLIS),
+                maxInflightBytes,
+                loopTurnNanosMax,
+                clockDrift,
+                network,
+                disk,
+                faults,
+                workload.writingSlowly().trimmingEvery(oneIn(prng, 2) ? workload.trimMillis() : 0),
+                blackout,
+                retentionMillis,
+                oneIn(prng, 8) ? clockErrorMillisMax : SMALL_CLOCK_ERROR_MILLIS);
     }
 
     private static int unless(Set<Reduction> without, Reduction reduction, int drawn, int instead) {

@@ -74,6 +74,9 @@ final class Minimiser {
         if (shortest.scenario().hasConsumerGroups()) {
             attempt(shortest.scenario().withConsumerGroups(false));
         }
+        if (shortest.scenario().hasCompaction()) {
+            attempt(shortest.scenario().withCompaction(false));
+        }
         for (Reduction reduction : Reduction.values()) {
             if (!shortest.scenario().reductions().contains(reduction)) {
                 attempt(shortest.scenario().with(reduction));

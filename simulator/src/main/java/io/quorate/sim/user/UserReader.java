@@ -123,7 +123,7 @@ final class UserReader {
         @Override
         public void onSlice(Slice slice) {
             stream.onServed();
-            clients.verdict().judge(() -> checker.orElseThrow().onBatches(slice.batches()));
+            clients.verdict().judge(() -> checker.orElseThrow().onSlice(slice));
             slice.batches()
                     .forEach(entry ->
                             quota.onBatch(stream.port().node(), entry.payload().size()));

@@ -56,7 +56,7 @@ final class UserWriter {
                 user.name(),
                 partition.groupId(),
                 prng.nextLong() | 1,
-                clients.checker().history(),
+                clients.checker(),
                 clients.options(),
                 prng.split());
         this.quota = new QuotaChecker(user.name() + " writes", user.quota().writeBytesPerSecond(), clients.verdict());

@@ -4,19 +4,29 @@ package io.quorate.sim.workload;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.check.ClientHistory;
+import io.quorate.sim.check.ClusterChecker;
 import io.quorate.sim.check.SentBatch;
+import io.quorate.sim.check.TableOracle;
 import io.quorate.sim.scenario.SimulationOptions.WorkloadOptions;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordHeader;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 
-/** Makes the batches of one writer, in the real format. Each record holds the writer's name and a number. */
+/** Makes the batches of one writer, in the real format. Each record holds the writer's name and a number. In a
+ * compacted topic most records have a key, and some are tombstones. */
 public final class BatchMaker {
+    private static final int WITHOUT_KEY_ONE_IN = 12;
+    private static final int TOMBSTONE_ONE_IN = 4;
+
     private final String writer;
     private final long groupId;
     private final long producerId;
     private final ClientHistory history;
+    /** 0 if records have no keys. */
+    private final int keys;
     private final WorkloadOptions options;
     private final Prng prng;
     private long nextSequence;
@@ -26,11 +36,12 @@ public final class BatchMaker {
 
     /** @param producerId 0 for a writer that is not idempotent */
     public BatchMaker(
-            String writer, long groupId, long producerId, ClientHistory history, WorkloadOptions options, Prng prng) {
+            String writer, long groupId, long producerId, ClusterChecker checker, WorkloadOptions options, Prng prng) {
         this.writer = writer;
         this.groupId = groupId;
         this.producerId = producerId;
-        this.history = history;
+        this.history = checker.history();
+        this.keys = checker.keysOf(groupId);
         this.options = options;
         this.prng = prng;
     }
@@ -39,15 +50,22 @@ public final class BatchMaker {
         int records = 1 + prng.nextInt(options.recordsMax());
         RecordBatchBuilder builder = new RecordBatchBuilder(256);
         RecordBatchBuilder version2 = RecordBatchBuilder.version2(256, BatchCompressor.NONE);
+        // Only version 2 has tombstones, and it cannot hold every producer id.
+        boolean deletes = keys > 0 && producerId >= 0 && prng.nextInt(2) == 0;
         for (int i = 0; i < records; i++) {
             byte[] value = value(nextNumber++);
-            builder.append(timestampMillis, null, value);
-            version2.append(timestampMillis, null, value);
+            byte[] key = keys == 0 || prng.nextInt(WITHOUT_KEY_ONE_IN) == 0 ? null : TableOracle.key(prng.nextInt(keys));
+            if (deletes && key != null && prng.nextInt(TOMBSTONE_ONE_IN) == 0) {
+                version2.append(timestampMillis, key, null, List.of(new RecordHeader("by", value)));
+            } else {
+                builder.append(timestampMillis, key, value);
+                version2.append(timestampMillis, key, value);
+            }
         }
-        byte[] bytes = builder.build(producerId, 0, producerId == 0 ? 0 : nextSequence);
+        byte[] bytes = (deletes ? version2 : builder).build(producerId, 0, producerId == 0 ? 0 : nextSequence);
         SentBatch batch = history.create(writer, groupId, Payload.wrap(bytes), producerId, nextSequence, records);
         if (producerId > 0) {
-            history.addVersion2(batch, Payload.wrap(version2.build(producerId, 0, nextSequence)));
+            history.addVersion2(batch, Payload.wrap(deletes ? bytes : version2.build(producerId, 0, nextSequence)));
         }
         nextSequence += records;
         return batch;

@@ -47,7 +47,7 @@ final class ConditionalWriter {
                 name,
                 partition.groupId(),
                 (prng.nextLong() >>> 1) | 1,
-                clients.checker().history(),
+                clients.checker(),
                 clients.options(),
                 prng.split());
     }

@@ -45,7 +45,7 @@ public final class Flood {
                         partition.name() + "-flood",
                         groupId,
                         0,
-                        clients.checker().history(),
+                        clients.checker(),
                         clients.options(),
                         prng.split()));
         for (int i = 0; i < batches; i++) {

@@ -61,7 +61,7 @@ final class LingeringWriter {
         this.clients = clients;
         this.prng = prng;
         this.batches = new BatchMaker(
-                name, partition.groupId(), 0, clients.checker().history(), clients.options(), prng.split());
+                name, partition.groupId(), 0, clients.checker(), clients.options(), prng.split());
     }
 
     void start() {

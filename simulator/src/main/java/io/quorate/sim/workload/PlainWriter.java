@@ -36,7 +36,7 @@ final class PlainWriter {
         this.prng = prng;
         this.toMake = clients.options().batchesPerWriter();
         this.batches = new BatchMaker(
-                name, partition.groupId(), 0, clients.checker().history(), clients.options(), prng.split());
+                name, partition.groupId(), 0, clients.checker(), clients.options(), prng.split());
     }
 
     void start() {

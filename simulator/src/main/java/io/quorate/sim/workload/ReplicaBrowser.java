@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.workload;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
@@ -113,6 +115,12 @@ final class ReplicaBrowser {
         }
 
         @Override
+        public void onBegin(long startOffset) {
+            checker = new ReadChecker(
+                    clients.checker().oracle(partition.groupId()), "a short read of " + partition.name(), startOffset);
+        }
+
+        @Override
         public boolean isReady() {
             return deliveriesLeft > 0;
         }
@@ -120,15 +128,9 @@ final class ReplicaBrowser {
         @Override
         public void onSlice(Slice slice) {
             deliveriesLeft--;
-            if (checker == null) {
-                checker = new ReadChecker(
-                        clients.checker().oracle(partition.groupId()),
-                        "a short read of " + partition.name(),
-                        slice.batches().get(0).baseOffset());
-            }
-            ReadChecker reader = checker;
+            ReadChecker reader = requireNonNull(checker);
             clients.verdict().judge(() -> {
-                reader.onBatches(slice.batches());
+                reader.onSlice(slice);
                 reader.onHighWatermark(slice.marks().highWatermark());
             });
             if (deliveriesLeft == 0) {

@@ -177,7 +177,7 @@ final class SessionReader {
 
         @Override
         public void onSlice(Slice slice) {
-            clients.verdict().judge(() -> requireNonNull(records).onBatches(slice.batches()));
+            clients.verdict().judge(() -> requireNonNull(records).onSlice(slice));
             onMarks(slice.marks());
         }
 

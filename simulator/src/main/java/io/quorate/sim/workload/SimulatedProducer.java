@@ -88,7 +88,7 @@ final class SimulatedProducer {
                 name,
                 partition.groupId(),
                 (mixesVersions ? prng.nextLong() >>> 1 : prng.nextLong()) | 1,
-                clients.checker().history(),
+                clients.checker(),
                 clients.options(),
                 prng.split());
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Follows one partition from its start, at its own pace and with a fixed consistency. When a read ends, the reader
  * continues at the same offset, perhaps on another node.
  */
-final class SimulatedReader {
+public final class SimulatedReader {
     private final String name;
     private final SimulatedPartition partition;
     private final ReadConsistency consistency;
@@ -44,7 +44,7 @@ final class SimulatedReader {
         this.checker = new ReadChecker(clients.checker().oracle(partition.groupId()), name, 0);
     }
 
-    static ReadConsistency drawConsistency(Prng prng) {
+    public static ReadConsistency drawConsistency(Prng prng) {
         List<ReadConsistency> offered =
                 List.of(ReadConsistency.LEADER, ReadConsistency.LINEARIZABLE_ANY_REPLICA, ReadConsistency.LOCAL);
         return offered.get(prng.nextInt(offered.size()));
@@ -163,10 +163,10 @@ final class SimulatedReader {
             clients.verdict()
                     .require(
                             !consistency.isLinearizable()
-                                    || slice.batches().get(0).nextOffset() > trimmedBefore,
+                                    || slice.batches().isEmpty() || slice.batches().get(0).nextOffset() > trimmedBefore,
                             Invariant.READS_ARE_COMMITTED_PREFIX,
                             () -> name + " was given " + slice.batches().get(0) + " after a trim to " + trimmedBefore);
-            clients.verdict().judge(() -> checker.onBatches(slice.batches()));
+            clients.verdict().judge(() -> checker.onSlice(slice));
             judgeEnd(slice.marks());
             credit--;
             if (credit <= 0) {

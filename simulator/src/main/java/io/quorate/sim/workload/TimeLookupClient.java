@@ -7,7 +7,6 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Result;
 import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.coverage.RareState;
@@ -71,7 +70,7 @@ final class TimeLookupClient {
             if (isOlder || entry.baseOffset() < found.marks().lowWatermark()) {
                 return;
             }
-            if (entry.type() == EntryType.RECORDS && entry.baseOffset() < found.offset()) {
+            if (oracle.keepsAny(entry.baseOffset(), Math.min(entry.nextOffset(), found.offset()), found.marks())) {
                 clients.verdict()
                         .require(
                                 false,

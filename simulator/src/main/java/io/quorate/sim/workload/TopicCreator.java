@@ -5,6 +5,7 @@ import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.door.access.Grant;
 import io.quorate.raft.Prng;
@@ -32,6 +33,7 @@ final class TopicCreator {
     private final Clients clients;
     private final Prng prng;
     private final Consumer<TopicView> onCreated;
+    private TopicSettings settings;
     private boolean mayExist;
     private boolean created;
     private @Nullable ClientPort port;
@@ -53,6 +55,11 @@ final class TopicCreator {
         this.clients = clients;
         this.prng = prng;
         this.onCreated = onCreated;
+        this.settings = clients.topicSettings();
+    }
+
+    void useSettings(TopicSettings others) {
+        settings = others;
     }
 
     void start() {
@@ -85,7 +92,7 @@ final class TopicCreator {
     }
 
     private void create(Grant grant, Consumer<Result<TopicView>> answer) {
-        grant.node().createTopic(topic, partitions, replicationFactor, clients.topicSettings(), answer);
+        grant.node().createTopic(topic, partitions, replicationFactor, settings, answer);
     }
 
     /** On the node's loop. */
@@ -120,9 +127,11 @@ final class TopicCreator {
         }
         boolean knowsItExists = mayExist && refusal.reason() == Reason.TOPIC_EXISTS;
         boolean doesNotKnowItYet = mayExist && refusal.reason() == Reason.UNKNOWN_TOPIC;
+        // A new cluster switches its features on shortly after its founding.
+        boolean isTooEarly = refusal.reason() == Reason.FEATURE_NOT_ENABLED && !settings.equals(clients.topicSettings());
         clients.verdict()
                 .require(
-                        knowsItExists || doesNotKnowItYet || RETRIABLE.contains(refusal.reason()),
+                        isTooEarly || knowsItExists || doesNotKnowItYet || RETRIABLE.contains(refusal.reason()),
                         Invariant.ANSWER_PLAUSIBLE,
                         () -> "creating topic " + topic + " was refused: " + refusal);
         retry(from, Clients.leaderNamedBy(refusal));

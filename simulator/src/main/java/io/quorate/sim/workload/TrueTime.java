@@ -9,6 +9,7 @@ import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.time.NodeClock;
 import io.quorate.sim.time.VirtualTime;
+import io.quorate.wire.BatchHeader;
 import java.util.List;
 
 /**
@@ -18,12 +19,6 @@ import java.util.List;
 public final class TrueTime {
     /** The allowance for small clock errors and late messages about clocks. */
     private static final int TOLERANCE_MILLIS = 10_000;
-
-    /**
-     * The position of the first timestamp in a batch (docs/internals/record-batch.md). Writers put the virtual time
-     * there.
-     */
-    private static final int BASE_TIMESTAMP_POSITION = 40;
 
     private final VirtualTime time;
     private final List<SimulatedNode> nodes;
@@ -36,14 +31,14 @@ public final class TrueTime {
     }
 
     /** Whether a majority of the clocks has always been right. */
-    boolean areMostClocksRight() {
+    public boolean areMostClocksRight() {
         long right = nodes.stream().filter(node -> node.clock().isRight()).count();
         return right > nodes.size() / 2;
     }
 
-    /** When a record was made, in ms since 1970. */
+    /** When a record was made, in ms since 1970. Writers give it the virtual time as its timestamp. */
     static long madeMillis(LogEntry records) {
-        return NodeClock.START_MILLIS + records.payload().asReadOnlyBuffer().getLong(BASE_TIMESTAMP_POSITION);
+        return NodeClock.START_MILLIS + BatchHeader.read(records.payload().array(), records.payload().arrayOffset()).baseTimestamp();
     }
 
     /** Checks that retention by age deleted only records that were old enough. */

@@ -63,7 +63,7 @@ final class TrueTimeLookupClient {
                 clients.verdict()
                         .require(
                                 !knowsIt
-                                        || found.offset() <= some.baseOffset()
+                                        || !oracle.keepsAny(some.baseOffset(), Math.min(some.nextOffset(), found.offset()), found.marks())
                                         || found.marks().lowWatermark() > some.baseOffset(),
                                 Invariant.FOUND_TIME_MISSES_NOTHING,
                                 () -> "the records of " + partition.name() + " since " + since + " ms begin at " + found

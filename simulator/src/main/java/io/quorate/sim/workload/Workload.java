@@ -5,6 +5,7 @@ import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.scenario.SimulationOptions;
@@ -41,6 +42,7 @@ public final class Workload {
     private Optional<NodeChurn> nodes = Optional.empty();
     private Optional<Prng> lingering = Optional.empty();
     private Optional<Prng> racing = Optional.empty();
+    private Optional<FirstTopic> firstTopic = Optional.empty();
     private boolean hasProbingReaders;
     private boolean finished;
 
@@ -53,6 +55,14 @@ public final class Workload {
         void checkAgain();
 
         List<String> unfinished();
+    }
+
+    /** Clients that give the first topic other settings, and use it beside the usual ones. */
+    public interface FirstTopic extends Addition {
+        TopicSettings settings();
+
+        /** Comes before the usual clients of the partition start. */
+        void onCreated(SimulatedPartition partition);
     }
 
     public Workload(SimulationOptions options, Clients clients, TrueTime trueTime, Prng prng) {
@@ -88,6 +98,15 @@ public final class Workload {
         additions.add(addition);
     }
 
+    public void giveFirstTopicTo(FirstTopic owner) {
+        firstTopic = Optional.of(owner);
+        add(owner);
+    }
+
+    private Optional<FirstTopic> ownerOf(String topic) {
+        return firstTopic.filter(owner -> topics().indexOf(topic) == 0);
+    }
+
     /** The names of the topics that are created and never deleted. */
     public List<String> topics() {
         return IntStream.range(0, options.topics())
@@ -101,6 +120,7 @@ public final class Workload {
         for (String topic : topics()) {
             TopicCreator creator = new TopicCreator(
                     topic, options.partitions(), options.replicationFactor(), 0, clients, prng.split(), this::onTopic);
+            ownerOf(topic).ifPresent(owner -> creator.useSettings(owner.settings()));
             creators.add(creator);
             clients.time().schedule(1_000_000L * prng.nextInt(FIRST_TOPIC_MILLIS_MAX), "topic-wanted", creator::start);
         }
@@ -115,7 +135,9 @@ public final class Workload {
                     .onGroup(
                             view.groupId(),
                             view.replicas().stream().map(NodeId::new).toList());
-            use(new TopicPartition(topic.name(), view.partition(), view.groupId()));
+            TopicPartition name = new TopicPartition(topic.name(), view.partition(), view.groupId());
+            ownerOf(topic.name()).ifPresent(owner -> owner.onCreated(new SimulatedPartition(name)));
+            use(name);
         }
         if (isResized(topic.name())) {
             new Resizer(

@@ -16,6 +16,10 @@ enum Harness {
     CLUSTER(SeedRun.class, Invariant.values()),
     /** Whole clusters, each with consumer groups. */
     CONSUMERS(SeedRun.WithConsumerGroups.class, Invariant.values()),
+    /** Whole clusters, each with a compacted topic. */
+    COMPACTION(SeedRun.WithCompaction.class, Invariant.values()),
+    /** Clusters with compacted topics and an operator, who also recovers and restores them. */
+    OPERATOR(SeedRun.WithOperator.class, Invariant.values()),
     /** Hundreds of groups that elect leaders at once, on slow disks. */
     STORM(SeedRun.Storm.class, Invariant.values()),
 

@@ -3,6 +3,7 @@ package io.quorate.sim.mutant;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -82,7 +83,7 @@ class MutantTableTest {
 
     private String hunt(Mutant mutant) {
         MutantHunt hunt = new MutantHunt(mutant);
-        int times = mutant.by() == Harness.CLUSTER || mutant.by() == Harness.CONSUMERS ? 1 : SMALL_HARNESS;
+        int times = EnumSet.of(Harness.STORM, Harness.CORE, Harness.STORE).contains(mutant.by()) ? SMALL_HARNESS : 1;
         if (mutant.isControl()) {
             int seeds = Math.max(CONTROL_SEEDS * times, worst.getOrDefault(mutant.by(), 0));
             hunt.run(1, seeds);

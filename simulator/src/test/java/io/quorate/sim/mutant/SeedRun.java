@@ -4,8 +4,10 @@ package io.quorate.sim.mutant;
 import io.quorate.sim.PlotRun;
 import io.quorate.sim.fault.ElectionStorm;
 import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.recovery.OperatorRun;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
+import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Scenario;
 import io.quorate.sim.time.Timeline;
 import java.util.function.LongFunction;
@@ -35,6 +37,32 @@ public final class SeedRun implements LongFunction<String> {
         @Override
         public String apply(long seed) {
             return outcomeOf(() -> Simulation.run(Scenario.ofSeed(seed).withConsumerGroups(true), new Timeline(false)));
+        }
+    }
+
+    /** Gives every seed a compacted topic. */
+    public static final class WithCompaction implements LongFunction<String> {
+        private final Plot plot;
+
+        public WithCompaction() {
+            this(Plot.NONE.name());
+        }
+
+        public WithCompaction(String plot) {
+            this.plot = Plot.valueOf(plot);
+        }
+
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> Simulation.run(Scenario.ofSeed(seed, plot).withCompaction(true), new Timeline(false)));
+        }
+    }
+
+    /** Runs an {@link OperatorRun} with compacted topics. */
+    public static final class WithOperator implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> OperatorRun.run(seed, true, new Timeline(false)));
         }
     }
 

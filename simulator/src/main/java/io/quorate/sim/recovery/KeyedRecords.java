@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.recovery;
+
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.Payload;
+import io.quorate.sim.check.TableOracle;
+import io.quorate.sim.time.NodeClock;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordHeader;
+import java.util.List;
+import java.util.Optional;
+
+/** The records of compacted topics in the runs with an operator. Each batch has one record, so it stays whole or goes. */
+final class KeyedRecords {
+    private static final String PREFIX = "table-";
+    private static final int KEYS = 4;
+    private static final int TOMBSTONE_ONE_IN = 5;
+
+    static final TopicSettings SETTINGS = TopicSettings.DEFAULT
+            .compacted()
+            .with(TopicSetting.SEGMENT_MS, 600L)
+            .with(TopicSetting.DELETE_RETENTION_MS, 500L)
+            .with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.1);
+
+    private KeyedRecords() {}
+
+    static String topic(int number) {
+        return PREFIX + number;
+    }
+
+    static boolean isCompacted(String topic) {
+        return topic.startsWith(PREFIX);
+    }
+
+    /** Half of the records have a key of their own, and must stay. The others replace and delete each other. */
+    static Payload batch(long producer, long sequence, byte[] value, Prng prng) {
+        boolean isShared = prng.nextInt(2) == 0;
+        byte[] key = isShared ? TableOracle.key(prng.nextInt(KEYS)) : value;
+        if (isShared && producer >= 0 && prng.nextInt(TOMBSTONE_ONE_IN) == 0) {
+            RecordBatchBuilder tombstone = RecordBatchBuilder.version2(256, BatchCompressor.NONE);
+            tombstone.append(NodeClock.START_MILLIS, key, null, List.of(new RecordHeader("by", value)));
+            return Payload.wrap(tombstone.build(producer, 0, sequence));
+        }
+        RecordBatchBuilder builder = new RecordBatchBuilder(256);
+        builder.append(NodeClock.START_MILLIS, key, value);
+        return Payload.wrap(builder.build(producer, 0, sequence));
+    }
+
+    /** Empty if no other record has the key of this batch. */
+    static Optional<String> sharedKeyOf(Payload batch) {
+        return Optional.ofNullable(TableOracle.recordsOf(new StoredBatch(0, 1, 1, 0, 0, batch))
+                        .get(0)
+                        .key())
+                .filter(key -> key.startsWith("key-"));
+    }
+
+    /** Whether compaction may have removed this record from the log: a later one has its key, or a tombstone is gone. */
+    static boolean mayBeGone(long offset, Payload batch, List<StoredBatch> log, long horizon) {
+        Optional<String> key = sharedKeyOf(batch);
+        return key.isPresent()
+                && (offset < horizon
+                        || log.stream()
+                                .anyMatch(later -> later.baseOffset() > offset
+                                        && (LossMarker.isOne(later) || sharedKeyOf(later.payload()).equals(key))));
+    }
+}

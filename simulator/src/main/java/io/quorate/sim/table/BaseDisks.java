@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.table;
+
+import static io.quorate.sim.invariant.Violation.require;
+
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.BaseFile;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.NodeId;
+import io.quorate.sim.check.BaseChecker;
+import io.quorate.sim.check.GroupOracle;
+import io.quorate.sim.check.TableOracle;
+import io.quorate.sim.check.TableOracle.Written;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.machine.MachineDisk;
+import io.quorate.sim.machine.SimulatedNode;
+import io.quorate.sim.workload.Clients;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/** Looks at the files of one compacted partition on all machines: during the faults, and until they have settled. */
+final class BaseDisks {
+    private static final int PAUSE_MILLIS_MAX = 200;
+    private static final int ROTS_IN_ONE_RUN_OF = 3;
+    private static final int ROT_AT_ONE_LOOK_IN = 20;
+
+    /** The end of a value of {@code BatchMaker}, without its padding: the partition, the writer and a number. */
+    private static final Pattern VALUE = Pattern.compile("topic-0/[^#\\p{Cntrl}]{1,30}#\\d+");
+
+    private final GroupOracle oracle;
+    private final long groupId;
+    private final List<SimulatedNode> nodes;
+    private final Clients clients;
+    private final Prng prng;
+    private final BooleanSupplier finished;
+    private boolean mayRot;
+
+    /** The end of the log when the files were last found settled. */
+    private long settledAt = -1;
+
+    BaseDisks(GroupOracle oracle, List<SimulatedNode> nodes, Clients clients, Prng prng, BooleanSupplier finished) {
+        this.oracle = oracle;
+        this.groupId = oracle.groupId();
+        this.nodes = nodes;
+        this.clients = clients;
+        this.prng = prng;
+        this.finished = finished;
+        this.mayRot = prng.nextInt(ROTS_IN_ONE_RUN_OF) == 0;
+    }
+
+    void start() {
+        if (finished.getAsBoolean()) {
+            return;
+        }
+        SimulatedNode node = nodes.get(prng.nextInt(nodes.size()));
+        MachineDisk disk = node.disk();
+        if (!disk.hasLostPower()) {
+            clients.verdict().judge(() -> checkWhole(disk));
+            // Only a start reads the manifest.
+            if (mayRot && (!node.isUp() || prng.nextInt(ROT_AT_ONE_LOOK_IN) == 0)) {
+                rot(disk);
+            }
+        }
+        clients.after(1 + prng.nextInt(PAUSE_MILLIS_MAX), "look-at-bases", this::start);
+    }
+
+    /** A power failure at this moment must leave every record that is not trimmed, in the log or in the base. */
+    private void checkWhole(MachineDisk disk) {
+        long firstIndex = disk.forced(groupId).map(image -> image.firstIndex()).orElse(1L);
+        long firstOffset =
+                firstIndex == 1 ? 0 : oracle.committed().get((int) firstIndex - 2).nextOffset();
+        if (firstOffset > oracle.lowWatermark()) {
+            Optional<Base> base = disk.forcedBase(groupId);
+            require(
+                    // A disk without room for two bases gives up its old one, and its replica counts as damaged.
+                    base.map(found -> found.manifest().floor() >= firstOffset && found.missing().isEmpty())
+                            .orElse(disk.everFilled()),
+                    Invariant.KEPT_IS_EVERYWHERE,
+                    "a durable log of group %d begins at offset %d, above the low-water mark %d, and has the base %s",
+                    groupId,
+                    firstOffset,
+                    oracle.lowWatermark(),
+                    base.map(Base::manifest));
+        }
+    }
+
+    /** Damages one file, once, of which three replicas have a copy. */
+    private void rot(MachineDisk disk) {
+        boolean hitsManifest = prng.nextInt(2) == 0;
+        List<String> shared = disk.filesOfBase(groupId).stream()
+                .filter(name -> name.endsWith(".manifest") == hitsManifest)
+                .filter(name -> replicas().stream()
+                                .filter(node -> !node.disk().hasLostPower()
+                                        && node.disk().filesOfBase(groupId).contains(name))
+                                .count()
+                        >= 3)
+                .toList();
+        if (!shared.isEmpty() && disk.rotBase(groupId, shared.get(prng.nextInt(shared.size())), prng)) {
+            mayRot = false;
+            clients.sightings().met(RareState.PACK_ROTTED);
+        }
+    }
+
+    private List<SimulatedNode> replicas() {
+        return clients.checker().replicas(groupId).stream().map(this::nodeOf).toList();
+    }
+
+    private SimulatedNode nodeOf(NodeId member) {
+        return nodes.get(MemberId.node(member).value() - 1);
+    }
+
+    void checkAgain() {
+        settledAt = -1;
+    }
+
+    /**
+     * All replicas must come to the same base, and no disk may keep other packs.
+     *
+     * @param erases whether every replaced value must leave every file
+     */
+    Optional<String> whyUnsettled(boolean erases) {
+        if (settledAt == oracle.nextOffset()) {
+            return Optional.empty();
+        }
+        Optional<String> why = whyBehind(erases)
+                .or(this::findStrayFiles)
+                .or(() -> erases ? findErasedValue() : Optional.empty());
+        settledAt = why.isEmpty() ? oracle.nextOffset() : -1;
+        return why.map(reason -> "group " + groupId + " " + reason);
+    }
+
+    private Optional<String> whyBehind(boolean erases) {
+        List<BaseChecker.Held> held = clients.checker().replicas(groupId).stream()
+                .map(oracle.bases()::heldBy)
+                .distinct()
+                .toList();
+        if (held.size() > 1) {
+            return Optional.of("has different bases: " + held);
+        }
+        BaseChecker.Held base = held.get(0);
+        TableOracle table = oracle.table().orElseThrow();
+        long end = oracle.nextOffset();
+        return table.records().stream()
+                .filter(record -> erases && record.offset() >= oracle.lowWatermark())
+                .filter(record -> table.isReplacedBelow(record, end) && !table.isReplacedBelow(record, base.sweptOffset()))
+                .findFirst()
+                .map(record -> "has the base " + base + ", and keeps " + record);
+    }
+
+    private Optional<String> findStrayFiles() {
+        for (SimulatedNode node : nodes.stream().filter(SimulatedNode::isInService).toList()) {
+            Set<String> stray = new TreeSet<>(node.disk().filesOfBase(groupId));
+            if (replicas().contains(node)) {
+                node.disk().forcedBase(groupId).map(Base::manifest).ifPresent(manifest -> {
+                    manifest.files().stream().map(BaseFile::name).forEach(stray::remove);
+                    stray.remove(manifest.file().name());
+                });
+            }
+            if (!stray.isEmpty()) {
+                return Optional.of("has files on " + node.id() + " that nothing needs: " + stray);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<String> findErasedValue() {
+        TableOracle table = oracle.table().orElseThrow();
+        Set<String> erased = new TreeSet<>();
+        for (Written record : table.records()) {
+            if (record.value() != null && table.isReplacedBelow(record, oracle.nextOffset())) {
+                erased.add(record.value().replaceAll("\\.+$", ""));
+            }
+        }
+        List<String> found = new ArrayList<>();
+        for (SimulatedNode node : nodes.stream().filter(SimulatedNode::isInService).toList()) {
+            node.disk().forEachFile((file, text) -> VALUE.matcher(text)
+                    .results()
+                    .map(MatchResult::group)
+                    .filter(erased::contains)
+                    .limit(1)
+                    .forEach(value -> found.add("has the replaced value " + value + " in " + file + " on " + node.id())));
+        }
+        if (found.isEmpty() && !erased.isEmpty()) {
+            clients.sightings().met(RareState.VALUES_ERASED);
+        }
+        return found.stream().findFirst();
+    }
+}

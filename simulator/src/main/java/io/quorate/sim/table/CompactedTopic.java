@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.table;
+
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.raft.Prng;
+import io.quorate.sim.check.GroupOracle;
+import io.quorate.sim.machine.SimulatedNode;
+import io.quorate.sim.workload.Clients;
+import io.quorate.sim.workload.SimulatedPartition;
+import io.quorate.sim.workload.TrueTime;
+import io.quorate.sim.workload.Workload;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Compacts the first topic of a run, with tiny segments and lags, and adds the clients that only such a topic has. */
+public final class CompactedTopic implements Workload.FirstTopic {
+    /** A lag that outlasts the run. */
+    private static final long HOUR_MILLIS = 3_600_000;
+
+    private static final int TABLE_READERS = 2;
+
+    private final List<SimulatedNode> nodes;
+    private final Clients clients;
+    private final TrueTime trueTime;
+    private final Prng prng;
+    private final int keys;
+    private final long minLagMillis;
+    private final long maxLagMillis;
+    private final long deleteRetentionMillis;
+    private final TopicSettings settings;
+    private final CompactionSwitch setting;
+    private final List<BaseDisks> disks = new ArrayList<>();
+
+    private boolean finished;
+
+    public CompactedTopic(List<SimulatedNode> nodes, Clients clients, TrueTime trueTime, Prng prng) {
+        this.nodes = nodes;
+        this.clients = clients;
+        this.trueTime = trueTime;
+        this.prng = prng;
+        keys = pick(3, 12, 12, 60, 500);
+        minLagMillis = prng.nextInt(12) == 0 ? HOUR_MILLIS : pick(0, 0, 0, 300);
+        maxLagMillis = Math.max(minLagMillis, prng.nextInt(3) == 0 ? pick(500L, 1_500L) : Long.MAX_VALUE);
+        deleteRetentionMillis = pick(0L, 0L, 100L, 100L, 500L, HOUR_MILLIS);
+        boolean beginsOn = prng.nextInt(5) > 0;
+        setting = new CompactionSwitch(beginsOn, !beginsOn || prng.nextInt(4) == 0, clients, prng.split());
+        settings = clients.topicSettings()
+                .with(TopicSetting.CLEANUP_POLICY, pick("compact", "compact", "compact,delete"))
+                .with(TopicSetting.COMPACTION, beginsOn ? "on" : "off")
+                .with(TopicSetting.SEGMENT_BYTES, pick(1L << 10, 8L << 10, 1L << 30))
+                .with(TopicSetting.SEGMENT_MS, pick(200L, 1_000L, HOUR_MILLIS))
+                .with(TopicSetting.MIN_COMPACTION_LAG_MS, minLagMillis)
+                .with(TopicSetting.MAX_COMPACTION_LAG_MS, maxLagMillis)
+                .with(TopicSetting.DELETE_RETENTION_MS, deleteRetentionMillis)
+                .with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, pick(0.0, 0.1, 0.5, 0.95));
+    }
+
+    @SafeVarargs
+    private <T> T pick(T... choices) {
+        return choices[prng.nextInt(choices.length)];
+    }
+
+    @Override
+    public TopicSettings settings() {
+        return settings;
+    }
+
+    @Override
+    public void onCreated(SimulatedPartition partition) {
+        GroupOracle oracle = clients.checker().oracle(partition.groupId());
+        oracle.expectCompaction(keys);
+        oracle.bases().expectLags(() -> outlastsTheRun(minLagMillis), () -> outlastsTheRun(deleteRetentionMillis));
+        setting.add(partition);
+        for (int i = 0; i < TABLE_READERS; i++) {
+            new TableReader(partition, clients, prng.split(), () -> finished).start();
+        }
+        new ValueReader(partition, clients, prng.split(), () -> finished).start();
+        BaseDisks files = new BaseDisks(oracle, nodes, clients, prng.split(), () -> finished);
+        disks.add(files);
+        files.start();
+    }
+
+    private boolean outlastsTheRun(long lagMillis) {
+        return lagMillis >= HOUR_MILLIS && trueTime.areMostClocksRight();
+    }
+
+    @Override
+    public void start() {
+        // The clients start with their partition.
+    }
+
+    @Override
+    public void finish() {
+        finished = true;
+        setting.finish();
+    }
+
+    @Override
+    public void checkAgain() {
+        disks.forEach(BaseDisks::checkAgain);
+    }
+
+    /** A record that got its time from a wrong clock may stay young for a year. So only right clocks promise progress. */
+    @Override
+    public List<String> unfinished() {
+        if (!setting.isOnForGood()) {
+            return List.of("compaction is not switched on");
+        }
+        boolean erases = maxLagMillis < HOUR_MILLIS
+                && nodes.stream().allMatch(node -> node.clock().isRight());
+        return disks.stream()
+                .flatMap(files -> files.whyUnsettled(erases).stream())
+                .toList();
+    }
+}

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.table;
+
+import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.door.access.Actions;
+import io.quorate.raft.Prng;
+import io.quorate.sim.check.GroupOracle;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.workload.ClientPort;
+import io.quorate.sim.workload.Clients;
+import io.quorate.sim.workload.SimulatedPartition;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * An operator who switches compaction off and on, and leaves it on at the end. A request is given up only
+ * if it has not begun or its node has died. So no late request can undo one that was acknowledged.
+ */
+final class CompactionSwitch {
+    private static final int PAUSE_MILLIS_MAX = 2_500;
+
+    private final boolean switches;
+    private final Clients clients;
+    private final Prng prng;
+    private final List<GroupOracle> partitions = new ArrayList<>();
+
+    private boolean wanted;
+
+    /** Whether the topic surely has the wanted value. */
+    private boolean isSet = true;
+
+    private boolean finished;
+
+    /** The number of the request that counts, and of the last one that a node has begun. */
+    private int requests;
+
+    private int begun;
+
+    CompactionSwitch(boolean beginsOn, boolean switches, Clients clients, Prng prng) {
+        this.wanted = beginsOn;
+        this.switches = switches;
+        this.clients = clients;
+        this.prng = prng;
+    }
+
+    void add(SimulatedPartition partition) {
+        GroupOracle oracle = clients.checker().oracle(partition.groupId());
+        partitions.add(oracle);
+        if (wanted) {
+            oracle.bases().onMayBeOn();
+        }
+        if (switches && partitions.size() == 1) {
+            switchLater(partition.name().topic());
+        }
+    }
+
+    void finish() {
+        finished = true;
+    }
+
+    boolean isOnForGood() {
+        return finished && wanted && isSet;
+    }
+
+    private void switchLater(String topic) {
+        clients.after(1 + prng.nextInt(PAUSE_MILLIS_MAX), "compaction-switch", () -> {
+            if (!isOnForGood()) {
+                wanted = !wanted;
+                isSet = false;
+                if (wanted) {
+                    partitions.forEach(oracle -> oracle.bases().onMayBeOn());
+                }
+                send(topic, 0);
+            }
+        });
+    }
+
+    private void send(String topic, int node) {
+        int request = ++requests;
+        ClientPort port = clients.connect(node, prng);
+        TopicSettings.Change change = TopicSettings.Change.NONE.with(TopicSetting.COMPACTION, wanted ? "on" : "off");
+        port.<TopicView>ask(
+                Actions.alterTopic(topic, false, change.values().keySet()),
+                (grant, done) -> {
+                    if (request == requests) {
+                        begun = request;
+                        grant.node().alterTopic(topic, 0, change, 0, 0, done);
+                    }
+                },
+                answer -> onAnswer(topic, request, answer));
+        watch(topic, request, port);
+    }
+
+    private void watch(String topic, int request, ClientPort port) {
+        clients.timeout(() -> {
+            if (request == requests && begun == request && !port.isReset()) {
+                watch(topic, request, port);
+            } else if (request == requests) {
+                send(topic, 0);
+            }
+        });
+    }
+
+    private void onAnswer(String topic, int request, Result<TopicView> answer) {
+        if (request != requests) {
+            return;
+        }
+        requests++;
+        answer.ifOkOrElse(
+                view -> {
+                    isSet = true;
+                    if (!wanted) {
+                        clients.sightings().met(RareState.COMPACTION_SWITCHED_OFF);
+                        partitions.forEach(oracle -> oracle.bases().onOff(oracle.nextOffset()));
+                    }
+                    switchLater(topic);
+                },
+                refusal -> clients.backOff(prng, () -> send(topic, Clients.leaderNamedBy(refusal))));
+    }
+}
