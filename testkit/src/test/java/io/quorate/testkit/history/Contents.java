@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.testkit.history;
 
+import static java.util.Objects.requireNonNull;
+
 import io.quorate.client.LogRecord;
 import io.quorate.client.consumer.ConsumedRecord;
 import java.nio.ByteBuffer;
@@ -28,6 +30,21 @@ final class Contents {
                 .withHeader("mark", new byte[] {(byte) offset});
     }
 
+    /** As {@link #at}. Only a {@linkplain #isReplaceable replaceable} record shares its key with others. */
+    static LogRecord inCompactedTopic(long groupId, long offset) {
+        LogRecord record = at(groupId, offset);
+        byte[] key = ByteBuffer.allocate(1 + Long.BYTES)
+                .put(record.key().orElseThrow())
+                .putLong(isReplaceable(offset) ? -1 : offset)
+                .array();
+        return LogRecord.of(key, requireNonNull(record.value())).withHeader("mark", new byte[] {(byte) offset});
+    }
+
+    /** Single records, and runs that are longer than a batch. */
+    static boolean isReplaceable(long offset) {
+        return offset % 3 == 1 || offset / 16 % 3 == 1;
+    }
+
     /** Such a record fails in every handler that has a policy to give it up. */
     static boolean isPoison(long offset) {
         return offset % 7 == 3;
@@ -49,7 +66,7 @@ final class Contents {
     static boolean areAt(
             long groupId, long offset, Optional<byte[]> key, byte[] value, List<LogRecord.Header> headers) {
         LogRecord logged = at(groupId, offset);
-        return Arrays.equals(logged.key().orElseThrow(), key.orElseThrow())
+        return logged.key().orElseThrow()[0] == key.orElseThrow()[0]
                 && Arrays.equals(logged.value(), value)
                 && Arrays.equals(logged.headers().get(0).value(), headers.get(0).value());
     }

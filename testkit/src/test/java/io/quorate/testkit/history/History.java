@@ -22,6 +22,7 @@ import io.quorate.client.consumer.DeadLetter;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
 import io.quorate.testkit.history.Application.Ending;
 import java.time.Duration;
@@ -46,8 +47,18 @@ final class History implements AutoCloseable {
     /** Longer than the wait for a first assignment, and than a short processing timeout. */
     private static final Duration LONGEST_LULL = Duration.ofMillis(700);
 
+    private static final TopicOptions COMPACTED = TopicOptions.NONE
+            .withSetting("cleanup.policy", "compact")
+            .withSetting("compaction", "on")
+            .withSetting("segment.ms", "200")
+            .withSetting("min.cleanable.dirty.ratio", "0");
+
     private final SplittableRandom random;
-    private final TestCluster cluster = TestCluster.start(3);
+
+    /** Whether the lasting topic has holes. */
+    private final boolean compacts;
+
+    private final TestCluster cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
     private final List<Group> groups = Group.ofEachKind();
     /** Of all partitions that exist. */
     private final Map<TopicPartition, Long> ends = new TreeMap<>();
@@ -61,6 +72,7 @@ final class History implements AutoCloseable {
 
     History(long seed) {
         random = new SplittableRandom(seed);
+        compacts = seed % 2 == 0;
     }
 
     /** The events so far. */
@@ -86,6 +98,9 @@ final class History implements AutoCloseable {
             groups.forEach(this::check);
         }
         endAll();
+        if (compacts) {
+            assertTrue(holdsWithin(Duration.ofMinutes(1), this::getsHoles), "nothing is compacted");
+        }
         story.add("a healthy member of each group reads the rest");
         groups.forEach(group -> open(group, Setup.healthy(group)));
         for (Group group : groups) {
@@ -94,6 +109,25 @@ final class History implements AutoCloseable {
                             Duration.ofMinutes(1), () -> check(group).stream().allMatch(this::isAtEnd)),
                     () -> group.name() + " does not reach the end: " + check(group));
         }
+    }
+
+    private boolean getsHoles() {
+        append();
+        return holdsWithin(LONGEST_LULL, this::hasHoles);
+    }
+
+    private boolean hasHoles() {
+        try (Reader reader = operator.reader(LASTING, 0, ReaderConfig.fromStart())) {
+            long withoutHoles = reader.position();
+            while (!reader.isFinished()) {
+                withoutHoles += reader.poll(Duration.ofSeconds(1)).size();
+            }
+            return withoutHoles < reader.position();
+        }
+    }
+
+    private boolean isCompacted(String topic) {
+        return compacts && topic.equals(LASTING);
     }
 
     private void lull() {
@@ -229,7 +263,9 @@ final class History implements AutoCloseable {
                 long groupId = requireNonNull(groupIds.get(partition));
                 long end = ends.get(partition);
                 List<LogRecord> records = LongStream.range(end, end + 1 + random.nextInt(12))
-                        .mapToObj(offset -> Contents.at(groupId, offset))
+                        .mapToObj(offset -> isCompacted(partition.topic())
+                                ? Contents.inCompactedTopic(groupId, offset)
+                                : Contents.at(groupId, offset))
                         .toList();
                 try (PartitionWriter writer =
                         operator.writer(partition.topic(), partition.partition(), ProducerConfig.DEFAULT)) {
@@ -243,7 +279,11 @@ final class History implements AutoCloseable {
 
     private void create(String topic) {
         story.add(topic + " is created");
-        note(operator.admin().createTopic(topic, 1 + random.nextInt(2), 0));
+        TopicOptions options = isCompacted(topic) ? COMPACTED : TopicOptions.NONE;
+        note(operator.admin().createTopic(topic, 1 + random.nextInt(2), 0, options));
+        if (isCompacted(topic)) {
+            groups.forEach(group -> group.ledger().onCompacted(topic));
+        }
     }
 
     private void grow(String topic) {

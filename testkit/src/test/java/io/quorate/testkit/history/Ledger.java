@@ -15,9 +15,11 @@ import io.quorate.client.consumer.TopicPartition;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /** Notes what the applications of one group have processed, and checks the group's commits against that. Thread-safe. */
@@ -36,6 +38,8 @@ final class Ledger {
     private final List<Gap> gaps = new ArrayList<>();
     /** By topic: the ends of its partitions when the group was first seen with an offset in it. */
     private final Map<String, Map<TopicPartition, Long>> endsAtBegin = new HashMap<>();
+
+    private final Set<String> compacted = new HashSet<>();
 
     /** @param skipsThePast whether the group begins at the end of its topics */
     Ledger(String group, boolean skipsThePast) {
@@ -106,6 +110,11 @@ final class Ledger {
         gaps.add(gap);
     }
 
+    /** The group need not get the replaceable records of this topic. */
+    synchronized void onCompacted(String topic) {
+        compacted.add(topic);
+    }
+
     synchronized void onDeleted(String topic) {
         endsAtBegin.remove(topic);
         gaps.removeIf(gap -> gap.partition().topic().equals(topic));
@@ -148,6 +157,7 @@ final class Ledger {
 
     private boolean isAccountedFor(Checkpoint place, long offset) {
         return of(processed, place.groupId()).get((int) offset)
+                || (compacted.contains(place.partition().topic()) && Contents.isReplaceable(offset))
                 || gaps.stream()
                         .anyMatch(gap -> gap.partition().equals(place.partition())
                                 && gap.firstOffset() <= offset
