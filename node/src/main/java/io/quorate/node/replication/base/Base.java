@@ -107,19 +107,26 @@ public record Base(Shelf shelf, Manifest manifest) {
         return packs.isEmpty() ? List.of() : PackReader.read(shelf, packs.get(0), fromOffset, maxBytes);
     }
 
-    /** Finds the first batch that was appended between two times, both included, and returns its first offset. */
+    /**
+     * Finds the first batch that was appended at or after a time, and returns its first offset.
+     *
+     * @param latestMillis a later time comes from a wrong clock. As in the log, such a batch matches unless an older one
+     *     lies between it and the first sure match
+     */
     public OptionalLong findOffset(long appendMillis, long latestMillis) {
+        TimeSearch search = new TimeSearch(appendMillis, latestMillis);
         for (Pack pack : manifest.packs()) {
-            if (pack.maxAppendMillis() >= appendMillis && pack.minAppendMillis() <= latestMillis) {
+            if (search.isSure()) {
+                break;
+            } else if (pack.maxAppendMillis() < appendMillis || pack.minAppendMillis() > Math.max(appendMillis, latestMillis)) {
+                search.add(pack.baseOffset(), pack.maxAppendMillis());
+            } else {
                 try (PackReader reader = new PackReader(shelf, pack)) {
-                    OptionalLong found = reader.findOffset(appendMillis, latestMillis);
-                    if (found.isPresent()) {
-                        return found;
-                    }
+                    reader.search(search);
                 }
             }
         }
-        return OptionalLong.empty();
+        return search.found();
     }
 
     /** Finds the batch with the newest record of a key. That may be a tombstone, or lie below the low-water mark. */

@@ -7,7 +7,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** Finds and reads the batches of one {@link Pack}. One thread. */
 final class PackReader implements AutoCloseable {
@@ -76,20 +75,20 @@ final class PackReader implements AutoCloseable {
         return position;
     }
 
-    /** See {@link Base#findOffset}. A leader with a wrong clock may have put times out of order. */
-    OptionalLong findOffset(long appendMillis, long latestMillis) {
-        for (int i = 0; i < pack.marks(); i++) {
+    /** Shows the search the times of the batches, until it is sure. A leader with a wrong clock may have put them out of order. */
+    void search(TimeSearch search) {
+        for (int i = 0; i < pack.marks() && !search.isSure(); i++) {
             Mark mark = mark(i);
+            if (search.passes(mark.maxAppendMillis())) {
+                continue;
+            }
             long end = Math.min(pack.batchBytes(), mark.position() + Pack.MARK_INTERVAL_BYTES);
-            for (long position = mark.position(); mark.maxAppendMillis() >= appendMillis && position < end; ) {
+            for (long position = mark.position(); position < end && !search.isSure(); ) {
                 Header header = header(position, end);
-                if (header.appendMillis() >= appendMillis && header.appendMillis() <= latestMillis) {
-                    return OptionalLong.of(header.baseOffset());
-                }
+                search.add(header.baseOffset(), header.appendMillis());
                 position = header.end();
             }
         }
-        return OptionalLong.empty();
     }
 
     /** The batch that has a record with this hash. */

@@ -212,11 +212,16 @@ class CompactionModelTest {
 
                 long millis = random.nextLong(10 * log.endOffset() + 1);
                 long latest = millis + random.nextInt(1_000);
+                long lastOlder = batches.stream()
+                        .takeWhile(batch -> batch.appendTimeMillis() < millis || batch.appendTimeMillis() > latest)
+                        .filter(batch -> batch.appendTimeMillis() < millis)
+                        .mapToLong(StoredBatch::baseOffset)
+                        .max()
+                        .orElse(-1);
                 assertEquals(
                         batches.stream()
-                                .filter(batch ->
-                                        batch.appendTimeMillis() >= millis && batch.appendTimeMillis() <= latest)
                                 .mapToLong(StoredBatch::baseOffset)
+                                .filter(first -> first > lastOlder)
                                 .findFirst(),
                         base.findOffset(millis, latest));
             }
