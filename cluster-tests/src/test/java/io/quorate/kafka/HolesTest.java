@@ -644,6 +644,18 @@ class HolesTest {
     }
 
     @Test
+    @DisplayName("an HTTP read of a partition goes on to the floor if compaction has passed its end")
+    void extendedRead() throws Exception {
+        fill("extended");
+        floor = END + BATCH_RECORDS;
+        try (Stream<String> lines = HTTP.send(to("extended/partitions/0/records?offset=88").build(), BodyHandlers.ofLines()).body()) {
+            append("extended", END);
+
+            assertEquals(List.of(88L, 100L, 101L, 102L, 103L, 104L), offsetsIn(String.join("\n", lines.toList())));
+        }
+    }
+
+    @Test
     @DisplayName("the events of a partition begin with a position before their first record, and end after the hole")
     void partitionEvents() throws Exception {
         List<String> events = eventsUntil("holes/partitions/0/follow?offset=60", "id: \\d+:" + END);
