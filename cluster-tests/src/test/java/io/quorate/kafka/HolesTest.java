@@ -486,6 +486,26 @@ class HolesTest {
     }
 
     @Test
+    @DisplayName("a consumer that seeks is still told of missed deletions, unless it has passed their tombstones")
+    void seekBelowTheHorizon() {
+        try (Consumer consumer = client.consumer(TOPIC, ConsumerConfig.DEFAULT.withMaxPollRecords(1))) {
+            consume(consumer, END);
+            sweep(80, 70);
+            consumer.seek(consumer.assignment().iterator().next(), Position.offset(20));
+            assertEquals(List.of(20L), consume(consumer, 1));
+        }
+        sweep(0, 0);
+        try (Consumer consumer = client.consumer(TOPIC, ConsumerConfig.DEFAULT.withMaxPollRecords(1))) {
+            consume(consumer, 1);
+            sweep(80, 70);
+            consumer.seek(consumer.assignment().iterator().next(), Position.offset(10));
+
+            QuorateException missed = assertThrows(QuorateException.class, () -> consume(consumer, 1));
+            assertEquals(QuorateException.Kind.DELETES_MISSED, missed.kind());
+        }
+    }
+
+    @Test
     @DisplayName("the Java client's reader gets the other records within its bounds")
     void javaReader() {
         for (long from = 0; from < END; from += 3) {
@@ -584,19 +604,13 @@ class HolesTest {
     }
 
     @Test
-    @DisplayName("the cursors in the headers of a topic's lines lead to each other record once")
+    @DisplayName("a topic refuses pages of lines, which could be empty before the end")
     void httpPagesOfLines() throws Exception {
-        List<Long> offsets = new ArrayList<>();
-        String cursor = "";
-        String before;
-        do {
-            before = cursor;
-            HttpResponse<String> page = send(to("holes/records?maxRecords=7&cursor=" + cursor));
-            offsets.addAll(offsetsIn(page.body()));
-            cursor = page.headers().firstValue("Quorate-Cursor").orElseThrow();
-        } while (!cursor.equals(before));
+        HttpResponse<String> refusal =
+                HTTP.send(to("holes/records?maxRecords=7").build(), BodyHandlers.ofString());
 
-        assertEquals(VISIBLE, offsets);
+        assertEquals(400, refusal.statusCode());
+        assertTrue(refusal.body().contains("Accept: application/json"), refusal.body());
     }
 
     @Test
@@ -648,7 +662,9 @@ class HolesTest {
     void extendedRead() throws Exception {
         fill("extended");
         floor = END + BATCH_RECORDS;
-        try (Stream<String> lines = HTTP.send(to("extended/partitions/0/records?offset=88").build(), BodyHandlers.ofLines()).body()) {
+        try (Stream<String> lines = HTTP.send(
+                        to("extended/partitions/0/records?offset=88").build(), BodyHandlers.ofLines())
+                .body()) {
             append("extended", END);
 
             assertEquals(List.of(88L, 100L, 101L, 102L, 103L, 104L), offsetsIn(String.join("\n", lines.toList())));
@@ -667,6 +683,30 @@ class HolesTest {
                         .filter(line -> line.startsWith("id: "))
                         .map(id -> id.split(":")[2])
                         .findFirst());
+    }
+
+    private static String eventsAfter(String id) throws Exception {
+        HttpRequest.Builder resumed =
+                to("holes/partitions/0/follow?maxRecords=1").header("Accept", "text/event-stream");
+        return send(resumed.header("Last-Event-ID", id)).body();
+    }
+
+    private static String lastIdIn(String events) {
+        return events.lines().filter(line -> line.startsWith("id:")).reduce("", (one, later) -> later.substring(3)
+                .strip());
+    }
+
+    @Test
+    @DisplayName("a browser that reconnects goes on below the horizon until that passes the sweep of its first events")
+    void eventsBelowTheHorizon() throws Exception {
+        sweep(60, 30);
+        String id = lastIdIn(eventsAfter(""));
+        sweep(80, 60);
+        String events = eventsAfter(id);
+        assertEquals(List.of(11L), offsetsIn(events));
+        sweep(80, 61);
+
+        assertEquals("DELETES_MISSED", member("reason", eventsAfter(lastIdIn(events))));
     }
 
     @Test

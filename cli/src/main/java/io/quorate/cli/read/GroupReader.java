@@ -44,6 +44,9 @@ final class GroupReader {
     private final Map<TopicPartition, Long> ends = new HashMap<>();
 
     private final Outages outages;
+    /** A key may lose its record before the first end by a later write. So such a read goes on until it has caught up. */
+    private boolean isCompacted;
+
     private long recordsLeft;
     private boolean toldOfWaiting;
     private boolean hasLeft;
@@ -61,6 +64,8 @@ final class GroupReader {
     }
 
     void read(QuorateClient client, String group, String topic, ConsumerConfig config) {
+        isCompacted = !follow
+                && "on".equals(client.admin().describeTopic(topic).settings().get("compaction"));
         GroupConsumer member = client.consumer(
                 group,
                 topic,
@@ -120,6 +125,9 @@ final class GroupReader {
 
     private boolean isAtEnd(GroupConsumer member) {
         Map<TopicPartition, Progress> all = member.progress();
+        if (isCompacted) {
+            ends.clear();
+        }
         all.forEach(
                 (partition, progress) -> progress.highWatermark().ifPresent(end -> ends.putIfAbsent(partition, end)));
         return all.isEmpty()

@@ -3,7 +3,12 @@ package io.quorate.client.consumer;
 
 import java.util.Optional;
 
-/** Tells a consumer how far the application is, if the application stores that itself. */
+/**
+ * Tells a consumer how far the application is, if the application stores that itself.
+ *
+ * <p>A checkpoint does not say when its records were read. So a consumer that resumes before a removed tombstone of a
+ * compacted topic fails with DELETES_MISSED, unless its group's commit is as far, and shows that it has missed none.
+ */
 @FunctionalInterface
 public interface CheckpointSource {
     /** The stored checkpoint of the partition; empty if there is none. Called on the polling thread. */

@@ -153,7 +153,10 @@ public final class ClusterChecker {
 
     /** How many keys the writers of a group use; 0 unless its topic may be compacted. */
     public int keysOf(long groupId) {
-        return Optional.ofNullable(groups.get(groupId)).flatMap(GroupOracle::table).map(TableOracle::keys).orElse(0);
+        return Optional.ofNullable(groups.get(groupId))
+                .flatMap(GroupOracle::table)
+                .map(TableOracle::keys)
+                .orElse(0);
     }
 
     public Collection<GroupOracle> oracles() {

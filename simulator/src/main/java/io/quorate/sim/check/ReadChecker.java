@@ -59,7 +59,12 @@ public final class ReadChecker {
     }
 
     void onBatches(List<StoredBatch> batches) {
-        require(!batches.isEmpty(), Invariant.READS_ARE_COMMITTED_PREFIX, "%s was given a hole at %d", reader, position);
+        require(
+                !batches.isEmpty(),
+                Invariant.READS_ARE_COMMITTED_PREFIX,
+                "%s was given a hole at %d",
+                reader,
+                position);
         for (StoredBatch batch : batches) {
             int at = oracle.recordsPosition(batch.baseOffset());
             require(

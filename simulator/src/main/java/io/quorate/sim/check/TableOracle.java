@@ -68,7 +68,9 @@ public final class TableOracle {
         for (Written record : recordsOf(PartitionLog.batchOf(entry))) {
             records.add(record);
             if (record.key() != null) {
-                offsetsByKey.computeIfAbsent(record.key(), key -> new TreeSet<>()).add(record.offset());
+                offsetsByKey
+                        .computeIfAbsent(record.key(), key -> new TreeSet<>())
+                        .add(record.offset());
             }
         }
     }
@@ -104,7 +106,9 @@ public final class TableOracle {
 
     /** Whether a later record below this offset has the same key. */
     public boolean isReplacedBelow(Written record, long offset) {
-        return lastBelow(record.key(), offset).filter(last -> last.offset() > record.offset()).isPresent();
+        return lastBelow(record.key(), offset)
+                .filter(last -> last.offset() > record.offset())
+                .isPresent();
     }
 
     private Optional<Written> lastBelow(@Nullable String key, long offset) {
@@ -179,7 +183,12 @@ public final class TableOracle {
     private void checkHole(String reader, long from, long until, Marks marks) {
         firstKept(from, until, marks).ifPresent(kept -> {
             throw Violation.of(
-                    Invariant.ONLY_REPLACED_IS_DROPPED, "%s of group %d did not get %s, with %s", reader, groupId, kept, marks);
+                    Invariant.ONLY_REPLACED_IS_DROPPED,
+                    "%s of group %d did not get %s, with %s",
+                    reader,
+                    groupId,
+                    kept,
+                    marks);
         });
         require(
                 from >= until || marks.mayHaveHoles(),
@@ -217,7 +226,8 @@ public final class TableOracle {
                 .map(found -> latest.filter(record -> record.offset() == found.offset()
                                 && text(found.value().toByteArray()).equals(record.value()))
                         .isPresent())
-                .orElseGet(() -> latest.filter(record -> record.offset() >= answer.marks().lowWatermark())
+                .orElseGet(() -> latest.filter(
+                                record -> record.offset() >= answer.marks().lowWatermark())
                         .isEmpty());
         require(
                 isRight,

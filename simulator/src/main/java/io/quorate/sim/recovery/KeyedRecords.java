@@ -66,6 +66,7 @@ final class KeyedRecords {
                 && (offset < horizon
                         || log.stream()
                                 .anyMatch(later -> later.baseOffset() > offset
-                                        && (LossMarker.isOne(later) || sharedKeyOf(later.payload()).equals(key))));
+                                        && (LossMarker.isOne(later)
+                                                || sharedKeyOf(later.payload()).equals(key))));
     }
 }

@@ -153,7 +153,9 @@ public final class OperatorRun {
                 "a leader", () -> cluster.leaderOf(GroupName.METADATA.groupId()).isPresent());
         // A founder that has died keeps the new features off.
         if (compacts && victim.isEmpty()) {
-            cluster.await("the feature of compaction", () -> cluster.registry().orElseThrow().featureLevel() >= Feature.COMPACTION.level());
+            cluster.await(
+                    "the feature of compaction",
+                    () -> cluster.registry().orElseThrow().featureLevel() >= Feature.COMPACTION.level());
         }
         commands.createTopic(3);
         commands.createTopic(cluster.oneIn(2) ? 1 : 3);

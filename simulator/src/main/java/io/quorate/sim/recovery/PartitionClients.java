@@ -238,7 +238,8 @@ final class PartitionClients {
                                 || LossMarker.isOne(now)
                                 || LossMarker.isOne(entry))
                         .isEmpty());
-        boolean isUnchanged = seen.stream().allMatch(entry -> entry.equals(stored.get(entry.baseOffset())) || isSurelyCompacted(entry, stored));
+        boolean isUnchanged = seen.stream()
+                .allMatch(entry -> entry.equals(stored.get(entry.baseOffset())) || isSurelyCompacted(entry, stored));
         Violation.require(
                 isWarned ? !isUnchanged || first > 0 : !hasLost,
                 Invariant.READER_IS_WARNED,
@@ -256,12 +257,15 @@ final class PartitionClients {
         return !LossMarker.isOne(entry)
                 && KeyedRecords.sharedKeyOf(entry.payload()).isPresent()
                 && (before == null
-                        || (before.getKey() < entry.baseOffset() && before.getValue().generation() <= entry.generation()));
+                        || (before.getKey() < entry.baseOffset()
+                                && before.getValue().generation() <= entry.generation()));
     }
 
     /** The record after its place is from its own generation. */
     private static boolean isSurelyCompacted(StoredBatch entry, NavigableMap<Long, StoredBatch> stored) {
         Map.Entry<Long, StoredBatch> after = stored.higherEntry(entry.baseOffset());
-        return mayBeCompacted(entry, stored) && after != null && after.getValue().generation() == entry.generation();
+        return mayBeCompacted(entry, stored)
+                && after != null
+                && after.getValue().generation() == entry.generation();
     }
 }

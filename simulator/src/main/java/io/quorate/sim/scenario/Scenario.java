@@ -64,7 +64,8 @@ public record Scenario(
 
     /** A scenario in which the seed decides everything except the plot. It has no consumer groups and no compaction. */
     public static Scenario ofSeed(long seed, Plot plot) {
-        return new Scenario(seed, EnumSet.noneOf(Reduction.class), plot, false, false, OptionalInt.empty(), Optional.empty());
+        return new Scenario(
+                seed, EnumSet.noneOf(Reduction.class), plot, false, false, OptionalInt.empty(), Optional.empty());
     }
 
     public Scenario with(Reduction reduction) {
@@ -83,7 +84,8 @@ public record Scenario(
 
     /** Has no effect with a plot that does not {@linkplain Plot#allowsCompaction allow it}. */
     public Scenario withCompaction(boolean wanted) {
-        return new Scenario(seed, reductions, plot, hasConsumerGroups, wanted && plot.allowsCompaction(), faultyMillis, faults);
+        return new Scenario(
+                seed, reductions, plot, hasConsumerGroups, wanted && plot.allowsCompaction(), faultyMillis, faults);
     }
 
     /** The reductions that apply. Consumer groups, users and compaction take the place of other clients, so that their runs cost no more. */
@@ -94,7 +96,8 @@ public record Scenario(
     }
 
     public Scenario withFaults(List<Fault> scripted) {
-        return new Scenario(seed, reductions, plot, hasConsumerGroups, hasCompaction, faultyMillis, Optional.of(scripted));
+        return new Scenario(
+                seed, reductions, plot, hasConsumerGroups, hasCompaction, faultyMillis, Optional.of(scripted));
     }
 
     public Scenario withFaultyMillis(int millis) {

@@ -3,10 +3,9 @@ package io.quorate.sim.table;
 
 import static io.quorate.sim.invariant.Violation.require;
 
-import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.base.Base;
 import io.quorate.node.replication.base.BaseFile;
-import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.check.BaseChecker;
@@ -76,13 +75,15 @@ final class BaseDisks {
     /** A power failure at this moment must leave every record that is not trimmed, in the log or in the base. */
     private void checkWhole(MachineDisk disk) {
         long firstIndex = disk.forced(groupId).map(image -> image.firstIndex()).orElse(1L);
-        long firstOffset =
-                firstIndex == 1 ? 0 : oracle.committed().get((int) firstIndex - 2).nextOffset();
+        long firstOffset = firstIndex == 1
+                ? 0
+                : oracle.committed().get((int) firstIndex - 2).nextOffset();
         if (firstOffset > oracle.lowWatermark()) {
             Optional<Base> base = disk.forcedBase(groupId);
             require(
                     // A disk without room for two bases gives up its old one, and its replica counts as damaged.
-                    base.map(found -> found.manifest().floor() >= firstOffset && found.missing().isEmpty())
+                    base.map(found -> found.manifest().floor() >= firstOffset
+                                    && found.missing().isEmpty())
                             .orElse(disk.everFilled()),
                     Invariant.KEPT_IS_EVERYWHERE,
                     "a durable log of group %d begins at offset %d, above the low-water mark %d, and has the base %s",
@@ -131,9 +132,8 @@ final class BaseDisks {
         if (settledAt == oracle.nextOffset()) {
             return Optional.empty();
         }
-        Optional<String> why = whyBehind(erases)
-                .or(this::findStrayFiles)
-                .or(() -> erases ? findErasedValue() : Optional.empty());
+        Optional<String> why =
+                whyBehind(erases).or(this::findStrayFiles).or(() -> erases ? findErasedValue() : Optional.empty());
         settledAt = why.isEmpty() ? oracle.nextOffset() : -1;
         return why.map(reason -> "group " + groupId + " " + reason);
     }
@@ -151,13 +151,15 @@ final class BaseDisks {
         long end = oracle.nextOffset();
         return table.records().stream()
                 .filter(record -> erases && record.offset() >= oracle.lowWatermark())
-                .filter(record -> table.isReplacedBelow(record, end) && !table.isReplacedBelow(record, base.sweptOffset()))
+                .filter(record ->
+                        table.isReplacedBelow(record, end) && !table.isReplacedBelow(record, base.sweptOffset()))
                 .findFirst()
                 .map(record -> "has the base " + base + ", and keeps " + record);
     }
 
     private Optional<String> findStrayFiles() {
-        for (SimulatedNode node : nodes.stream().filter(SimulatedNode::isInService).toList()) {
+        for (SimulatedNode node :
+                nodes.stream().filter(SimulatedNode::isInService).toList()) {
             Set<String> stray = new TreeSet<>(node.disk().filesOfBase(groupId));
             if (replicas().contains(node)) {
                 node.disk().forcedBase(groupId).map(Base::manifest).ifPresent(manifest -> {
@@ -181,13 +183,15 @@ final class BaseDisks {
             }
         }
         List<String> found = new ArrayList<>();
-        for (SimulatedNode node : nodes.stream().filter(SimulatedNode::isInService).toList()) {
+        for (SimulatedNode node :
+                nodes.stream().filter(SimulatedNode::isInService).toList()) {
             node.disk().forEachFile((file, text) -> VALUE.matcher(text)
                     .results()
                     .map(MatchResult::group)
                     .filter(erased::contains)
                     .limit(1)
-                    .forEach(value -> found.add("has the replaced value " + value + " in " + file + " on " + node.id())));
+                    .forEach(value ->
+                            found.add("has the replaced value " + value + " in " + file + " on " + node.id())));
         }
         if (found.isEmpty() && !erased.isEmpty()) {
             clients.sightings().met(RareState.VALUES_ERASED);

@@ -130,7 +130,7 @@ final class TableReader {
     /** One read that does not follow. Its callbacks run on the node's loop. */
     private final class Read implements ReadSink {
         private final ClientPort port;
-        private final long chunkBytes = 1 + prng.nextInt(CHUNK_BYTES_MAX);
+        private final long chunkBytes = 1L + prng.nextInt(CHUNK_BYTES_MAX);
         private @Nullable ReadSession session;
         private boolean ready = true;
         private int slices;
@@ -170,7 +170,10 @@ final class TableReader {
                         session.cancel();
                     }
                 });
-                clients.after(session == null ? 1 + prng.nextInt(SHORT_PAUSE_MILLIS_MAX) : pauseMillis(), "table-pause", TableReader.this::start);
+                clients.after(
+                        session == null ? 1 + prng.nextInt(SHORT_PAUSE_MILLIS_MAX) : pauseMillis(),
+                        "table-pause",
+                        TableReader.this::start);
             }
         }
 
@@ -231,7 +234,9 @@ final class TableReader {
         @Override
         public void onEnd(Marks marks) {
             Table filled = table;
-            if (current == this && filled != null && (filled.highestFloor == highestFloor || filled.checker.position() >= filled.highestFloor)) {
+            if (current == this
+                    && filled != null
+                    && (filled.highestFloor == highestFloor || filled.checker.position() >= filled.highestFloor)) {
                 clients.verdict().judge(filled::check);
             }
             leave(prng.nextInt(ANEW_ONE_IN) == 0);

@@ -50,7 +50,9 @@ final class ValueReader {
     }
 
     private void judge(byte[] key, long leastOffset, LatestValue value) {
-        if (value.found().filter(found -> found.offset() < value.marks().floor()).isPresent()) {
+        if (value.found()
+                .filter(found -> found.offset() < value.marks().floor())
+                .isPresent()) {
             clients.sightings().met(RareState.VALUE_FOUND_IN_BASE);
         }
         clients.verdict().judge(() -> table.checkValue(key, leastOffset, value));

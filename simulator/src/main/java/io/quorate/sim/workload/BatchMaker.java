@@ -27,6 +27,7 @@ public final class BatchMaker {
     private final ClientHistory history;
     /** 0 if records have no keys. */
     private final int keys;
+
     private final WorkloadOptions options;
     private final Prng prng;
     private long nextSequence;
@@ -54,7 +55,8 @@ public final class BatchMaker {
         boolean deletes = keys > 0 && producerId >= 0 && prng.nextInt(2) == 0;
         for (int i = 0; i < records; i++) {
             byte[] value = value(nextNumber++);
-            byte[] key = keys == 0 || prng.nextInt(WITHOUT_KEY_ONE_IN) == 0 ? null : TableOracle.key(prng.nextInt(keys));
+            byte[] key =
+                    keys == 0 || prng.nextInt(WITHOUT_KEY_ONE_IN) == 0 ? null : TableOracle.key(prng.nextInt(keys));
             if (deletes && key != null && prng.nextInt(TOMBSTONE_ONE_IN) == 0) {
                 version2.append(timestampMillis, key, null, List.of(new RecordHeader("by", value)));
             } else {

@@ -42,12 +42,7 @@ public final class Flood {
         BatchMaker maker = makers.computeIfAbsent(
                 partition.groupId(),
                 groupId -> new BatchMaker(
-                        partition.name() + "-flood",
-                        groupId,
-                        0,
-                        clients.checker(),
-                        clients.options(),
-                        prng.split()));
+                        partition.name() + "-flood", groupId, 0, clients.checker(), clients.options(), prng.split()));
         for (int i = 0; i < batches; i++) {
             SentBatch batch = maker.next(clients.time().nowMillis());
             clients.checker().history().onAttempt(batch);

@@ -60,8 +60,7 @@ final class LingeringWriter {
         this.partition = partition;
         this.clients = clients;
         this.prng = prng;
-        this.batches = new BatchMaker(
-                name, partition.groupId(), 0, clients.checker(), clients.options(), prng.split());
+        this.batches = new BatchMaker(name, partition.groupId(), 0, clients.checker(), clients.options(), prng.split());
     }
 
     void start() {

@@ -35,8 +35,7 @@ final class PlainWriter {
         this.clients = clients;
         this.prng = prng;
         this.toMake = clients.options().batchesPerWriter();
-        this.batches = new BatchMaker(
-                name, partition.groupId(), 0, clients.checker(), clients.options(), prng.split());
+        this.batches = new BatchMaker(name, partition.groupId(), 0, clients.checker(), clients.options(), prng.split());
     }
 
     void start() {

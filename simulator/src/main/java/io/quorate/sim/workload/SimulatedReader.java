@@ -163,7 +163,8 @@ public final class SimulatedReader {
             clients.verdict()
                     .require(
                             !consistency.isLinearizable()
-                                    || slice.batches().isEmpty() || slice.batches().get(0).nextOffset() > trimmedBefore,
+                                    || slice.batches().isEmpty()
+                                    || slice.batches().get(0).nextOffset() > trimmedBefore,
                             Invariant.READS_ARE_COMMITTED_PREFIX,
                             () -> name + " was given " + slice.batches().get(0) + " after a trim to " + trimmedBefore);
             clients.verdict().judge(() -> checker.onSlice(slice));

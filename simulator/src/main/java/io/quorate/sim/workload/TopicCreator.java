@@ -128,7 +128,8 @@ final class TopicCreator {
         boolean knowsItExists = mayExist && refusal.reason() == Reason.TOPIC_EXISTS;
         boolean doesNotKnowItYet = mayExist && refusal.reason() == Reason.UNKNOWN_TOPIC;
         // A new cluster switches its features on shortly after its founding.
-        boolean isTooEarly = refusal.reason() == Reason.FEATURE_NOT_ENABLED && !settings.equals(clients.topicSettings());
+        boolean isTooEarly =
+                refusal.reason() == Reason.FEATURE_NOT_ENABLED && !settings.equals(clients.topicSettings());
         clients.verdict()
                 .require(
                         isTooEarly || knowsItExists || doesNotKnowItYet || RETRIABLE.contains(refusal.reason()),

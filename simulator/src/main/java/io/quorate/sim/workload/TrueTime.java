@@ -38,7 +38,9 @@ public final class TrueTime {
 
     /** When a record was made, in ms since 1970. Writers give it the virtual time as its timestamp. */
     static long madeMillis(LogEntry records) {
-        return NodeClock.START_MILLIS + BatchHeader.read(records.payload().array(), records.payload().arrayOffset()).baseTimestamp();
+        return NodeClock.START_MILLIS
+                + BatchHeader.read(records.payload().array(), records.payload().arrayOffset())
+                        .baseTimestamp();
     }
 
     /** Checks that retention by age deleted only records that were old enough. */

@@ -63,7 +63,10 @@ final class TrueTimeLookupClient {
                 clients.verdict()
                         .require(
                                 !knowsIt
-                                        || !oracle.keepsAny(some.baseOffset(), Math.min(some.nextOffset(), found.offset()), found.marks())
+                                        || !oracle.keepsAny(
+                                                some.baseOffset(),
+                                                Math.min(some.nextOffset(), found.offset()),
+                                                found.marks())
                                         || found.marks().lowWatermark() > some.baseOffset(),
                                 Invariant.FOUND_TIME_MISSES_NOTHING,
                                 () -> "the records of " + partition.name() + " since " + since + " ms begin at " + found

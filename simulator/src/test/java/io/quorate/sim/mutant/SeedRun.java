@@ -54,7 +54,8 @@ public final class SeedRun implements LongFunction<String> {
 
         @Override
         public String apply(long seed) {
-            return outcomeOf(() -> Simulation.run(Scenario.ofSeed(seed, plot).withCompaction(true), new Timeline(false)));
+            return outcomeOf(
+                    () -> Simulation.run(Scenario.ofSeed(seed, plot).withCompaction(true), new Timeline(false)));
         }
     }
 

@@ -58,7 +58,8 @@ final class History implements AutoCloseable {
     /** Whether the lasting topic has holes. */
     private final boolean compacts;
 
-    private final TestCluster cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
+    private final TestCluster cluster =
+            TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
     private final List<Group> groups = Group.ofEachKind();
     /** Of all partitions that exist. */
     private final Map<TopicPartition, Long> ends = new TreeMap<>();

@@ -164,14 +164,18 @@ public final class Claim {
         return sweptOffset;
     }
 
-    synchronized void onSwept(long offset) {
-        sweptOffset = OptionalLong.of(offset);
+    synchronized void setSweptOffset(OptionalLong offset) {
+        sweptOffset = offset;
     }
 
-    /** @param resumes whether the application holds the records before the position, from an earlier owner or run */
-    synchronized void startReading(boolean resumes) {
-        long known = processed == inheritedOffset ? inheritedSweptOffset : 0;
-        sweptOffset = resumes ? OptionalLong.of(known) : OptionalLong.empty();
+    /** The swept offset of an application that holds the records before this offset, from an earlier owner or run. */
+    synchronized OptionalLong sweptOffsetToResume(long offset) {
+        return OptionalLong.of(offset <= inheritedOffset ? inheritedSweptOffset : 0);
+    }
+
+    /** The swept offset of an application that seeks, and keeps its records. It has got the tombstones that it has passed. */
+    synchronized OptionalLong sweptOffsetToSeek() {
+        return sweptOffset.isPresent() ? OptionalLong.of(Math.max(sweptOffset.getAsLong(), processed)) : sweptOffset;
     }
 
     /**

@@ -52,6 +52,9 @@ final class Cursor {
     /** Whether the application was told that the partition's history has changed. */
     private boolean historyChanged;
 
+    /** Whether the application was told of missed deletions, and has not answered with a seek yet. */
+    private boolean deletesMissed;
+
     /** Whether the feed has passed offsets after the last decoded record. Another turn may then move the claim there. */
     private boolean holeFollows;
 
@@ -82,13 +85,13 @@ final class Cursor {
     }
 
     void beginAtCommit(long offset, long lastGeneration) {
-        moveTo(Position.offset(offset), lastGeneration, true);
+        moveTo(Position.offset(offset), lastGeneration, claim.sweptOffsetToResume(offset));
         origin = new Origin(offset, false);
         commitGeneration = OptionalLong.of(lastGeneration);
     }
 
     void beginAtCheckpoint(long offset, long lastGeneration) {
-        moveTo(Position.offset(offset), lastGeneration, true);
+        moveTo(Position.offset(offset), lastGeneration, claim.sweptOffsetToResume(offset));
         parts.onLoop(claim::dropFloor);
         origin = new Origin(offset, true);
     }
@@ -111,18 +114,20 @@ final class Cursor {
 
     /** As {@link #moveTo}, and allows commits below the earlier ones. */
     void seek(Position position) {
-        moveTo(position);
+        boolean keepsRecords = position instanceof Position.Offset && !deletesMissed;
+        deletesMissed = false;
+        moveTo(position, 0, keepsRecords ? claim.sweptOffsetToSeek() : OptionalLong.empty());
         origin = new Origin(0, false, historyChanged);
         // On the loop, so that it comes after the commits that were called for before.
         parts.onLoop(claim::dropFloor);
     }
 
     void moveTo(Position position) {
-        moveTo(position, 0, false);
+        moveTo(position, 0, OptionalLong.empty());
     }
 
-    /** @param resumes whether the application holds the records before the position */
-    private void moveTo(Position position, long lastGeneration, boolean resumes) {
+    /** @param sweptOffset empty if the application holds no records from before the position */
+    private void moveTo(Position position, long lastGeneration, OptionalLong sweptOffset) {
         stopFetching();
         gap = Optional.empty();
         start = position;
@@ -132,7 +137,7 @@ final class Cursor {
         long offset = position instanceof Position.Offset named ? named.offset() : Claim.NONE;
         claim.generations().restart(offset, lastGeneration);
         claim.moveTo(offset);
-        claim.startReading(resumes);
+        claim.setSweptOffset(sweptOffset);
         refetch(0);
     }
 
@@ -308,6 +313,7 @@ final class Cursor {
             return;
         }
         historyChanged |= error.kind() == Kind.HISTORY_CHANGED;
+        deletesMissed |= error.kind() == Kind.DELETES_MISSED;
         fetch.orElseThrow().noteTrouble(error);
         if (error.isRetriable()) {
             feed.pass();

@@ -10,6 +10,7 @@ import io.quorate.client.internal.reader.PartitionFeed;
 import io.quorate.client.internal.reader.ReadStart;
 import io.quorate.client.internal.route.ReadSource;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
@@ -108,7 +109,7 @@ final class Fetch implements PartitionFeed.Listener {
     @Override
     public synchronized void onSwept(long sweptOffset) {
         if (!closed) {
-            claim.onSwept(sweptOffset);
+            claim.setSweptOffset(OptionalLong.of(sweptOffset));
         }
     }
 

@@ -118,7 +118,8 @@ public record Base(Shelf shelf, Manifest manifest) {
         for (Pack pack : manifest.packs()) {
             if (search.isSure()) {
                 break;
-            } else if (pack.maxAppendMillis() < appendMillis || pack.minAppendMillis() > Math.max(appendMillis, latestMillis)) {
+            } else if (pack.maxAppendMillis() < appendMillis
+                    || pack.minAppendMillis() > Math.max(appendMillis, latestMillis)) {
                 search.add(pack.baseOffset(), pack.maxAppendMillis());
             } else {
                 try (PackReader reader = new PackReader(shelf, pack)) {

@@ -272,7 +272,8 @@ final class ReadPlan {
                     MissedDeletes.check(range.nextOffset, cursor.sweptOffset(range.partition), range.horizon);
             if (missed.isPresent()) {
                 TopicCursor anew = cursor.copy();
-                ranges.forEach(each -> anew.setSweptOffset(each.partition, each.sweptOffset));
+                // Only this partition, so that the next request names the next one.
+                anew.setSweptOffset(range.partition, range.sweptOffset);
                 return Optional.of(Problem.of(
                         missed.get().with("partition", range.partition).with("cursor_after_gap", anew.toText())));
             }
@@ -319,7 +320,7 @@ final class ReadPlan {
 
     /**
      * Fixes the ends of a read that does not follow, and returns the cursor after it. That is needed before the records.
-     * So a hole counts against the limit of records, and the newest generation stands in for that of the last record.
+     * So the newest generation stands in for that of the last record.
      * After a break, that may refuse a cursor needlessly, but misses no loss.
      */
     String promiseEndCursor() {
@@ -331,6 +332,17 @@ final class ReadPlan {
                 range.endOffset,
                 range.endOffset == range.nextOffset ? range.lastGeneration : range.highGeneration));
         return end.toText();
+    }
+
+    /** A promised cursor counts offsets, so a page in a hole would be empty, and look like the end. */
+    Optional<Problem> whyNoPromise() {
+        return mayHaveHoles && request.getMaxRecords() > 0
+                ? Optional.of(Problem.of(Refusal.of(
+                                Reason.INVALID_ARGUMENT,
+                                "maxRecords: a compacted topic has no pages of lines; ask with Accept: application/json,"
+                                        + " or read one partition")
+                        .with("field", "maxRecords")))
+                : Optional.empty();
     }
 
     /** The records up to the promised cursor; empty if offsets do not count them. */

@@ -38,11 +38,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Programs split an id of two numbers, so it cannot simply get a third. Instead, a block without data follows the
  * event, with an id such as {@code 7:42@3}. By the rules of server-sent events, that block is no event, but a client
- * sends its id when it reconnects.
+ * sends its id when it reconnects. Below the swept offset of a compacted topic, that id ends with it: {@code 7:42@3~500}.
  */
 public final class RecordStream extends StreamedResponse implements ResumingRead.Sink {
     private static final Shape RECORD = Shape.of(ReadRecord.getDescriptor());
-    private static final Pattern POSITION = Pattern.compile("([1-9][0-9]{0,17}):([0-9]{1,18})(?:([:@])([0-9]{1,18}))?");
+    private static final Pattern POSITION =
+            Pattern.compile("([1-9][0-9]{0,17}):([0-9]{1,18})(?:([:@])([0-9]{1,18}))?(?:~([0-9]{1,18}))?");
 
     private final NodeCalls calls;
     private final Features features;
@@ -51,6 +52,8 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
 
     /** For the next id; 0 if unknown. */
     private long lastGeneration;
+
+    private long sweptOffset;
 
     /** Whether the client has asked for generations in the ids of events, by its query or by resuming at such an id. */
     private boolean wantsGenerations;
@@ -103,6 +106,8 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
                             + "; to start at an offset, use ?offset=42");
         }
         request.setGroupId(Long.parseLong(position.group(1))).setOffset(Long.parseLong(position.group(2)));
+        request.setSweptOffset(
+                position.group(5) == null ? request.getSweptOffset() : Long.parseLong(position.group(5)));
         if (position.group(3) != null) {
             request.setLastGeneration(Long.parseLong(position.group(4)));
             wantsGenerations |= position.group(3).equals(":");
@@ -138,6 +143,7 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
         }
         JsonOutput piece = new JsonOutput();
         boolean first = !hasBegun();
+        sweptOffset = response.getSweptOffset();
         namesGenerations |= wantsGenerations && response.hasLastGeneration();
         if (response.getRecordsCount() == 0) {
             lastGeneration = ResumingRead.generationAfter(response, lastGeneration);
@@ -218,9 +224,13 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
 
     /** The space after "id:" is optional. Without it, a script that picks the lines with "id: " sees only events. */
     private String endOfEvent(long nextOffset) {
-        return namesGenerations || lastGeneration == 0 || !features.isOn(Feature.IDS_FOR_RECONNECTING)
-                ? "\n\n"
-                : "\n\nid:" + request.getGroupId() + ":" + nextOffset + "@" + lastGeneration + "\n\n";
+        String swept = sweptOffset > nextOffset ? "~" + sweptOffset : "";
+        if (swept.isEmpty()
+                && (namesGenerations || lastGeneration == 0 || !features.isOn(Feature.IDS_FOR_RECONNECTING))) {
+            return "\n\n";
+        }
+        String generation = lastGeneration == 0 ? "" : (namesGenerations ? ":" : "@") + lastGeneration;
+        return "\n\nid:" + request.getGroupId() + ":" + nextOffset + generation + swept + "\n\n";
     }
 
     @Override

@@ -20,6 +20,7 @@ import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Queue;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
@@ -108,6 +109,11 @@ public final class TopicStream extends StreamedResponse implements TopicRead.Sin
 
     private void open() {
         if (isOver()) {
+            return;
+        }
+        Optional<Problem> refusal = events || document ? Optional.empty() : plan().whyNoPromise();
+        if (refusal.isPresent()) {
+            onRefused(refusal.get());
             return;
         }
         HttpFields.Mutable headers = begin();
