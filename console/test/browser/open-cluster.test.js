@@ -274,6 +274,30 @@ describe('records that were moved from another cluster are found', () => {
   });
 });
 
+describe('the page of a compacted topic', () => {
+  inBrowser('shows the latest value of a key of any bytes, and says if there is none', async page => {
+    await cluster.call('POST /v1/topics', {topic: 'table', partitions: 2, settings: {'cleanup.policy': 'compact', compaction: 'on'}});
+    const records = [{key: '..', value: 'old'}, {key: '..', value: markup('new')}, {keyBase64: 'AP8=', value: 'of bytes'}];
+    await cluster.call('POST /v1/topics/table/records', {records});
+    await open(page, 'topics/table');
+    const lookUp = async key => {
+      await page.getByLabel('Key', {exact: true}).fill(key);
+      await press(page, 'Look up');
+    };
+
+    await lookUp('..');
+    await see(page.getByRole('group', {name: 'Value', exact: true}), markup('new'));
+    await assertAccessible(page);
+
+    await lookUp('');
+    await see(page, 'The key was never written to partition');
+
+    await page.getByLabel('Key format').selectOption('Hex');
+    await lookUp('00 ff');
+    await see(page, 'of bytes');
+  });
+});
+
 describe('numbers of 64 bits stay exact', () => {
   const value = '{"id":9007199254740993,"most":18446744073709551615}';
   const timestampMs = '9007199254740993';

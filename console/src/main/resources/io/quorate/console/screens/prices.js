@@ -43,7 +43,8 @@ export async function priceOfTrim(topic, partition, offset) {
   }
   const [low, high] = [BigInt(tail.lowWatermark), BigInt(tail.highWatermark)];
   const first = clamp(BigInt(offset), low, high);
-  return notice('warn', `This deletes ${plural(first - low, 'record')} for good, and keeps ${plural(high - first, 'record')}.`);
+  const holes = tail.mayHaveHoles ? ' That counts the records that compaction has removed, too.' : '';
+  return notice('warn', `This deletes ${plural(first - low, 'record')} for good, and keeps ${plural(high - first, 'record')}.${holes}`);
 }
 
 /** @param {Api['Topic']} topic @param {number} left the new number of replicas */

@@ -103,7 +103,7 @@ function short(text = '', base64) {
 }
 
 /** @param {Api['Topic']} topic @param {Api['TopicRecord']} record @param {Uint8Array} content */
-function details(topic, record, content) {
+export function details(topic, record, content) {
   const {partition, generation, key, keyBase64, headers, timestampMs, appendTimeMs} = record;
   const lacking = (/** @type {string} */ word) => html`<span class="muted">${word}</span>`;
   const headerList = html`

@@ -27,7 +27,7 @@ const STARTS = [['end', 'Newest'], ['start', 'Oldest'], ['offset', 'Offset'], ['
 const TIMES = [['', 'Append time'], ['timestamp', 'Timestamp']];
 
 /** @type {[string, string][]} */
-const KEY_FORMS = [['', 'Text'], ['hex', 'Hex'], ['base64', 'Base64']];
+export const KEY_FORMS = [['', 'Text'], ['hex', 'Hex'], ['base64', 'Base64']];
 
 /** Whether the time that the records begin with is the one from their producers. */
 const isByTimestamp = () => param('from') === 'time' && param('by') === 'timestamp';
@@ -91,17 +91,19 @@ function recordList(topic) {
 }
 
 /** @param {'hex' | 'base64'} form */
-const badKey = form => empty(`The key is not ${form}`, form === 'hex' ? 'Write two digits for each byte, such as 00 ff 1a.' : 'Write it as in AP8a, or choose another key format.');
+export const badKey = form => empty(`The key is not ${form}`, form === 'hex' ? 'Write two digits for each byte, such as 00 ff 1a.' : 'Write it as in AP8a, or choose another key format.');
+
+export const field = (/** @type {string} */ name, /** @type {string} */ label, {type = 'text', pattern = '.*', placeholder = '', start = param(name)} = {}) => html`
+  <label class="field by-${name}"><span>${label}</span><input name=${name} type=${type} step=${type === 'text' ? nothing : 1} pattern=${pattern} placeholder=${placeholder}
+    spellcheck="false" autocomplete="off" autocapitalize="off" .defaultValue=${verbatim(start)} /></label>`;
+
+export const select = (/** @type {string} */ name, /** @type {string} */ label, /** @type {[string, string][]} */ all) => html`
+  <label class="field choice"><span>${label}</span><select name=${name}>
+    ${all.map(([value, word]) => html`<option value=${value} ?selected=${value === param(name)}>${word}</option>`)}
+  </select></label>`;
 
 /** @param {Api['Topic']} topic @param {string} from */
 function searchForm(topic, from) {
-  const field = (/** @type {string} */ name, /** @type {string} */ label, {type = 'text', pattern = '.*', placeholder = '', start = param(name)} = {}) => html`
-    <label class="field by-${name}"><span>${label}</span><input name=${name} type=${type} step=${type === 'text' ? nothing : 1} pattern=${pattern} placeholder=${placeholder}
-      spellcheck="false" autocomplete="off" autocapitalize="off" .defaultValue=${verbatim(start)} /></label>`;
-  const select = (/** @type {string} */ name, /** @type {string} */ label, /** @type {[string, string][]} */ all) => html`
-    <label class="field choice"><span>${label}</span><select name=${name}>
-      ${all.map(([value, word]) => html`<option value=${value} ?selected=${value === param(name)}>${word}</option>`)}
-    </select></label>`;
   const onSubmit = (/** @type {Event & {target: HTMLFormElement}} */ event) => {
     event.preventDefault();
     const {time, ...given} = Object.fromEntries([...new FormData(event.target)].map(([name, text]) => [name, String(text)]));

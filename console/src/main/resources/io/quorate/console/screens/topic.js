@@ -12,6 +12,7 @@ import {figures, heading, none, panel, tag} from '../ui/parts.js';
 import {loaded} from '../ui/states.js';
 import {table} from '../ui/table.js';
 import {compactionPanel, LAGS, lagsOf, stricterCompaction} from './compaction.js';
+import {keyLookup} from './key-lookup.js';
 import {partitionList} from './partition-list.js';
 import {priceOfCompaction, priceOfReplicas, priceOfRetention, priceOfTopic} from './prices.js';
 
@@ -102,6 +103,7 @@ export function topicScreen(name) {
     <div class="panel">${loaded(measured, () => summary && numbers(summary))}</div>
     ${summary && summary.health !== 'HEALTH_HEALTHY' ? diagnosis(name) : nothing}
     ${summary ? compactionPanel(summary) : nothing}
+    ${topic && lagsOf(topic.settings) ? keyLookup(topic) : nothing}
     ${partitionList('Partitions', {topic: name})}
     ${panel('Settings', loaded(described, () => topic && settings(topic)))}`;
 }
@@ -151,7 +153,7 @@ function alter(described) {
     rightFor: value => (givenSettings(value, present).some(([name]) => /^(retention\.|cleanup\.|compaction$)/.test(name) || (LAGS.test(name) && lagsOf(present)))
       ? {operation: 'delete', topic} : undefined),
     fields: [
-      {name: 'partitions', label: 'Partitions', value: String(partitions.length), required: true, pattern: '\\d+', hint: 'The number can only grow.', half: true},
+      {name: 'partitions', label: 'Partitions', value: String(partitions.length), required: true, pattern: '\\d+', hint: `The number can only grow.${lagsOf(present) ? ' That moves keys, and leaves their values behind.' : ''}`, half: true},
       {name: 'replicas', label: 'Replicas', value: String(replicationFactor), required: true, pattern: '\\d+', hint: 'An odd number.', half: true},
       ...RETENTION_FIELDS.map(field => ({...field, value: withUnit(field.name, present[field.name])})),
       {name: 'more', label: 'Other settings', type: 'lines', placeholder: 'max.batch.bytes=1MiB', hint: 'One NAME=VALUE in each line. An empty value restores the default.', check},

@@ -117,6 +117,9 @@ public final class LogGrpcService implements BindableService {
                 .setGeneration(marks.generation())
                 .setLeaderId(marks.leaderId())
                 .setMaxBatchVersion(maxBatchVersion);
+        if (marks.mayHaveHoles()) {
+            response.setMayHaveHoles(true);
+        }
         if (marks.lastGeneration() > 0) {
             response.setLastGeneration(marks.lastGeneration());
         }

@@ -1,0 +1,63 @@
+// The latest value of a key in a compacted topic.
+import {call} from '../core/api.js';
+import {quorate} from '../core/commands.js';
+import {base64Of, bytesOf} from '../core/content.js';
+import {html, nothing} from '../core/html.js';
+import {load, refresh} from '../core/query.js';
+import {go, link, linkWith, param} from '../core/router.js';
+import {icon} from '../ui/icons.js';
+import {panel} from '../ui/parts.js';
+import {empty, loaded, needs} from '../ui/states.js';
+import {details} from './record.js';
+import {badKey, field, KEY_FORMS, select} from './records.js';
+
+/** @param {Api['Topic']} topic */
+export function keyLookup(topic) {
+  const onSubmit = (/** @type {Event & {target: HTMLFormElement}} */ event) => {
+    event.preventDefault();
+    const given = Object.fromEntries([...new FormData(event.target)].map(([name, text]) => [name, String(text)]));
+    const before = location.hash;
+    // An empty key is a key too, and an address has no empty parameters.
+    go(linkWith({...given, get: '1', part: ''}));
+    if (location.hash === before) {
+      refresh();
+    }
+  };
+  return panel('Latest value of a key', needs({operation: 'read', topic: topic.name}, () => html`
+    <form id="find-key" role="search" aria-label="Latest value" @submit=${onSubmit}>
+      ${field('key', 'Key')}
+      ${select('keyForm', 'Key format', KEY_FORMS)}
+      ${topic.partitions.length > 1 ? field('partition', 'Partition', {pattern: '\\d+', placeholder: 'by key'}) : nothing}
+      <button>${icon('search')}Look up</button>
+    </form>
+    <div id="latest">${param('get') ? latest(topic) : nothing}</div>`));
+}
+
+addEventListener('hashchange', () => /** @type {HTMLFormElement | null} */ (document.getElementById('find-key'))?.reset());
+
+/** @param {Api['Topic']} topic */
+function latest(topic) {
+  const typed = param('key');
+  const form = /** @type {const} */ (['hex', 'base64']).find(each => typed && each === param('keyForm'));
+  const keyBase64 = form && base64Of(typed, form);
+  if (form && !keyBase64) {
+    return badKey(form);
+  }
+  const named = param('partition') ? Number(param('partition')) : undefined;
+  const request = {topic: topic.name, key: form ? undefined : typed, keyBase64, partition: named};
+  const ask = async (/** @type {AbortSignal} */ signal) => {
+    const answer = await call('GET /v1/topics/{topic}/keys', request, {signal});
+    return {...answer, content: bytesOf(answer.record?.value, answer.record?.valueBase64)};
+  };
+  return loaded(load(`key ${JSON.stringify(request)}`, ask, {everyMs: Infinity}), ({record, partition, earlierPartitions, content}) => {
+    if (!record) {
+      const elsewhere = earlierPartitions.length > 0 ? ` Before the topic grew, it belonged to partition ${earlierPartitions.join(' or ')}.` : '';
+      const get = quorate('get', [topic.name, keyBase64 ?? typed], {'key-format': form && 'base64', partition: named});
+      return empty('No value', `The key was never written to partition ${partition}, or it was deleted.${elsewhere}`, get);
+    }
+    const place = link(['records'], {topic: topic.name, partition, from: 'offset', offset: record.offset});
+    return html`
+      <p class="padded">At <a href=${place}>${topic.name}/${partition}@${record.offset}</a></p>
+      ${details(topic, {...record, partition}, content)}`;
+  });
+}
