@@ -94,6 +94,7 @@ final class AlterVerb extends ClientVerb {
         List<String> sentences = new ArrayList<>();
         price.ofSettings(settings.options(), this::sizes).ifPresent(sentences::add);
         price.ofCompaction(settings.options()).ifPresent(sentences::add);
+        price.ofPartitions(partitions).ifPresent(sentences::add);
         if (replicas != null) {
             price.ofReplicas(replicas).ifPresent(sentences::add);
         }
