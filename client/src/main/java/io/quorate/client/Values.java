@@ -10,7 +10,8 @@ import java.util.concurrent.CompletableFuture;
  * Looks up the latest values of keys in one compacted topic. Thread-safe, and needs no closing.
  *
  * <p>A key is looked up in the partition that a {@link Producer} chooses for it today. If the topic has got more
- * partitions since the key was written, or its writer chose the partition, name that partition.
+ * partitions since the key was written, or its writer chose the partition, name that partition. A linearizable
+ * look-up by the key alone also confirms the number of partitions, so it fails while the registry has no leader.
  *
  * <p>With a {@link PartitionWriter} this gives compare-and-set:
  *

@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import io.quorate.client.AppendResult;
 import io.quorate.client.LogRecord;
 import io.quorate.client.PartitionWriter;
@@ -20,7 +23,6 @@ import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReceivedRecord;
 import io.quorate.client.TopicOptions;
 import io.quorate.client.Values;
-import io.quorate.client.grpc.DirectChannels;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestNode;
 import io.quorate.v1.GetValueRequest;
@@ -165,12 +167,17 @@ class ValuesTest {
     }
 
     private static GetValueResponse askAt(TestNode node, String topic, byte[] key) {
-        try (DirectChannels channels = new DirectChannels(cluster.clientConfig())) {
-            return LogServiceGrpc.newBlockingStub(channels.to(node.address()))
+        ManagedChannel channel = Grpc.newChannelBuilder(node.address(), InsecureChannelCredentials.create())
+                .proxyDetector(address -> null)
+                .build();
+        try {
+            return LogServiceGrpc.newBlockingStub(channel)
                     .getValue(GetValueRequest.newBuilder()
                             .setTopic(topic)
                             .setKey(ByteString.copyFrom(key))
                             .build());
+        } finally {
+            channel.shutdownNow();
         }
     }
 

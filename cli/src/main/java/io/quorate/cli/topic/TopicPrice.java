@@ -76,11 +76,14 @@ final class TopicPrice {
 
     /** Empty unless a compacted topic that may have records gets more partitions. */
     Optional<String> ofPartitions(int wanted) {
-        if (wanted <= topic.partitions().size() || !present().isCompacted() || ofDeletion().isEmpty()) {
+        if (wanted <= topic.partitions().size()
+                || !present().isCompacted()
+                || ofDeletion().isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of("this moves keys of " + topic.name() + " for good, and leaves their values behind: quorate get"
-                + " looks for them in their new partitions, and no later record or tombstone removes the old values");
+        return Optional.of(
+                "this moves keys of " + topic.name() + " for good, and leaves their values behind: quorate get"
+                        + " looks for them in their new partitions, and no later record or tombstone removes the old values");
     }
 
     /** Empty unless the topic gets fewer replicas. */

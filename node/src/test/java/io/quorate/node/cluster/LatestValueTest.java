@@ -68,7 +68,7 @@ class LatestValueTest {
 
     @ParameterizedTest(name = "with {0} bytes for tails")
     @ValueSource(longs = {64 << 20, 0})
-    @DisplayName("is that of a model, at each replica and level, through packs, sweeps and restarts")
+    @DisplayName("is that of a model, at each replica and level, through packs, sweeps, absences and restarts")
     void model(long maxTailBytes) {
         start(maxTailBytes, KeyedTopic.EAGER);
         Prng random = new Prng(ClusterSeed.of(100));
@@ -84,7 +84,13 @@ class LatestValueTest {
             for (int count = 0; count < 4; count++) {
                 asked.add(askAtRandom(random, history.size()));
             }
-            if (round % 60 == 59) {
+            if (round % 100 == 20) {
+                cluster.network().isolate(cluster.bystander(table).id());
+            } else if (round % 100 == 40) {
+                // Long enough for the leader to trim what the absent replica lacks.
+                cluster.run(12_000);
+                cluster.all().forEach(node -> cluster.network().heal(node.id()));
+            } else if (round % 50 == 49) {
                 cluster.await("all answers", () -> asked.stream()
                         .allMatch(one -> one.answer().isThere()));
                 VirtualNode leader = cluster.leader(table);
@@ -223,6 +229,33 @@ class LatestValueTest {
     }
 
     @Test
+    @DisplayName("gets its share of the indexes when other partitions have taken all, and they find their keys again")
+    void sharesMemory() {
+        start(32 << 10, TopicSettings.DEFAULT.compacted());
+        cluster.alter(table.topic(), TopicSettings.Change.NONE, 3).value();
+        cluster.awaitLastingLeaders();
+        VirtualNode node = cluster.leader(new TopicPartition(table.topic(), 2));
+        List<Integer> keys = List.of(300, 300, 100);
+        for (int number = 0; number < 3; number++) {
+            cluster.append(
+                    new TopicPartition(table.topic(), number),
+                    KeyedTopic.batch(1, 0, 0, numbered(0, keys.get(number))));
+        }
+
+        for (int number : List.of(0, 1, 2, 0, 1)) {
+            table = new TopicPartition(table.topic(), number);
+            Answer<LatestValue> answer = ask(node, "99", Freshness.of(ReadConsistency.LINEARIZABLE_ANY_REPLICA));
+            assertEquals(Optional.of("99"), textOf(awaited(answer).value()));
+        }
+
+        cluster.run(5_000);
+        assertEquals(
+                0,
+                VirtualCluster.marks(node, new TopicPartition(table.topic(), 2)).floor(),
+                "a full index has asked for a pack");
+    }
+
+    @Test
     @DisplayName("is refused with the cure if too many look-ups must search the log")
     void tooManySearches() {
         start(0, TopicSettings.DEFAULT.compacted().with(TopicSetting.MIN_COMPACTION_LAG_MS, 86_400_000L));
@@ -240,6 +273,25 @@ class LatestValueTest {
         assertEquals(Reason.OVERLOADED, refusals.get(0).reason());
         assertTrue(refusals.get(0).message().contains("min.compaction.lag.ms"));
         assertEquals(Optional.of("69"), get("69"));
+    }
+
+    @Test
+    @DisplayName("needs no search once a pack has taken the keys that the index has left out")
+    void indexIsRenewed() {
+        start(16 << 10, TopicSettings.DEFAULT.compacted());
+        topic.write(numbered(0, 1_000));
+        get("0");
+        topic.awaitEverywhere("a pack", marks -> marks.floor() == 1_000);
+        topic.write(numbered(1_000, 100));
+
+        List<Answer<LatestValue>> answers = IntStream.range(0, 1_100)
+                .mapToObj(key -> ask(cluster.leader(table), "" + key, Freshness.of(ReadConsistency.LOCAL)))
+                .toList();
+
+        for (int key = 0; key < 1_024; key++) {
+            assertEquals(Optional.of("" + key), textOf(awaited(answers.get(key)).value()));
+        }
+        assertTrue(answers.get(1_024).refusal().message().contains("1024 look-ups"));
     }
 
     @Test

@@ -65,22 +65,23 @@ public final class TopicValues implements Values {
     @Override
     public CompletableFuture<Latest> getAsync(int partition, byte[] key) {
         checkOpen.run();
-        return ask(partition, ByteString.copyFrom(key));
+        return ask(partition, false, ByteString.copyFrom(key));
     }
 
     private CompletableFuture<Latest> askByKey(byte[] key) {
-        return ask(Partitioner.partition(key, partitions.get()), ByteString.copyFrom(key))
+        return ask(Partitioner.partition(key, partitions.get()), true, ByteString.copyFrom(key))
                 .thenCompose(value -> value.partition() == Partitioner.partition(key, partitions.get())
                         ? CompletableFuture.completedFuture(value)
                         : askByKey(key));
     }
 
-    private CompletableFuture<Latest> ask(int partition, ByteString key) {
+    private CompletableFuture<Latest> ask(int partition, boolean isByKey, ByteString key) {
         PartitionRequest.Maker<GetValueRequest> maker = (groupId, level) -> {
             GetValueRequest.Builder request = GetValueRequest.newBuilder()
                     .setTopic(topic.name())
                     .setKey(key)
                     .setPartition(partition)
+                    .setPartitionByKey(isByKey)
                     .setGroupId(groupId);
             level.fill(cluster, groupId, request::setConsistency, request::setSessionToken, request::setMaxStalenessMs);
             return request.build();

@@ -61,15 +61,15 @@ final class Routes {
                         PARTITION + "/offset",
                         LogServiceGrpc.getFindOffsetMethod(),
                         "Find the offset of a time"),
-                Route.of(
-                        "GET",
-                        TOPIC + "/keys/{key}",
-                        LogServiceGrpc.getGetValueMethod(),
-                        "Get the latest value of a key"),
-                Route.of("GET", TOPIC + "/keys", LogServiceGrpc.getGetValueMethod(), "The same, for a key of any bytes")
-                        .as("GetValueByQuery", Kind.UNARY),
+                value("/keys/{key}", "Get the latest value of a key"),
+                value("/keys", "Get the latest value of a key of any bytes").as("GetValueByQuery", Kind.UNARY),
                 Route.of("POST", PARTITION + "/trim", LogServiceGrpc.getTrimMethod(), "Delete the oldest records"),
                 Route.of("GET", TOPIC + "/search", SearchServiceGrpc.getSearchMethod(), "Find records, page by page"));
+    }
+
+    private static Route value(String path, String summary) {
+        return Route.of("GET", TOPIC + path, LogServiceGrpc.getGetValueMethod(), summary)
+                .withInput(shape -> shape.without("partitionByKey"));
     }
 
     private static Route read(String path, String summary) {

@@ -34,6 +34,9 @@ final class ValueLookup {
     /** A search may read many megabytes, and goes on after its client has given up. */
     private static final int MAX_SEARCHES = 16;
 
+    /** One partition that makes its index must leave the others a part of the node's budget. */
+    private static final int MAX_WAITING = 1_024;
+
     private static final long RETRY_MILLIS = 200;
     private static final long NO_SEARCH = -1;
 
@@ -88,6 +91,17 @@ final class ValueLookup {
     /** @param fresh the answer covers the log up to the end of these marks */
     void find(byte[] key, Marks fresh, Consumer<Result<LatestValue>> answer) {
         wasAsked = true;
+        if (waiting.size() >= MAX_WAITING) {
+            String full = partition.name().label() + " has " + MAX_WAITING + " look-ups that wait for its index or the"
+                    + " disk, which is its limit; ask again later";
+            answer.accept(new Result.Refused<>(
+                    Refusal.of(Refusal.Reason.OVERLOADED, full).retryAfter(RETRY_MILLIS)));
+            return;
+        }
+        // The keys may fit now. While others wait, the index stays: packs may come faster than it can be made anew.
+        if (waiting.isEmpty() && index.firstLeftOut() != LogKeys.ABSENT && firstInLog() > index.firstLeftOut()) {
+            dropIndex();
+        }
         waiting.add(new Lookup(key, hasher.of(key).high(), fresh, answer));
         step();
     }
@@ -139,8 +153,7 @@ final class ValueLookup {
     }
 
     private void renewIndex() {
-        boolean mayFitNow = index.firstLeftOut() != LogKeys.ABSENT && firstInLog() > index.fromOffset();
-        if (indexedLog != log.replacements() || firstInLog() > index.nextOffset() || mayFitNow) {
+        if (indexedLog != log.replacements() || firstInLog() > index.nextOffset()) {
             indexedLog = log.replacements();
             dropIndex();
         }

@@ -19,7 +19,6 @@ import io.quorate.v1.ReadRecord;
 import io.quorate.wire.Partitioner;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
 
 /** Serves one GetValue. Event loop only. */
 final class ValueCall {
@@ -32,6 +31,13 @@ final class ValueCall {
     /** Partition 0 if the key is to choose one. */
     private final TopicPartition named;
 
+    private final byte[] key;
+
+    /** The answers that must still come before the reply. */
+    private int awaited = 1;
+
+    private Runnable reply = () -> {};
+
     ValueCall(LogContext context, GetValueRequest request, StreamObserver<GetValueResponse> client)
             throws InvalidRequestException {
         if (!request.hasKey()) {
@@ -42,6 +48,7 @@ final class ValueCall {
         }
         this.request = request;
         this.client = client;
+        this.key = request.getKey().toByteArray();
         this.named = Requests.partition(request.getTopic(), request.getPartition(), request.getGroupId());
         this.session = CallSession.ofRead(
                 context, request.getConsistency(), request.hasSessionToken(), request.getSessionToken());
@@ -51,13 +58,22 @@ final class ValueCall {
 
     void start() {
         Answers.whenKnown(grant.node(), named, session.token(), client, () -> {
-            if (request.hasPartition()) {
-                lookUp();
-            } else {
-                // The key may have been written to a partition that this node has not heard of yet.
-                Answers.whenFresh(grant.node(), 0, maxStalenessMillis(), client, this::lookUp);
+            if (!request.hasPartition()) {
+                whenPartitionsAreFresh(this::lookUpByKey);
+                return;
             }
+            if (request.getPartitionByKey()) {
+                // The registry and the partition are asked at the same time.
+                awaited++;
+                whenPartitionsAreFresh(this::replyIfComplete);
+            }
+            lookUp(named);
         });
+    }
+
+    /** The key may have been written to a partition that this node has not heard of yet. */
+    private void whenPartitionsAreFresh(Runnable then) {
+        Answers.whenFresh(grant.node(), 0, maxStalenessMillis(), client, then);
     }
 
     private OptionalLong maxStalenessMillis() {
@@ -68,23 +84,33 @@ final class ValueCall {
         };
     }
 
-    private void lookUp() {
-        Consumer<Result<GetValueResponse>> answer = result -> Answers.send(client, result, response -> response);
-        grant.node().partitionCounts(named.topic()).orRefuse(answer, counts -> {
-            byte[] key = request.getKey().toByteArray();
-            TopicPartition partition = request.hasPartition()
-                    ? named
-                    : new TopicPartition(named.topic(), Partitioner.partition(key, counts.get(0)));
-            grant.node()
-                    .getValue(
-                            partition,
-                            key,
-                            freshness,
-                            found -> answer.accept(found.map(value -> responseOf(value, partition, key, counts))));
+    private void lookUpByKey() {
+        grant.node()
+                .partitionCounts(named.topic())
+                .orRefuse(
+                        this::send,
+                        counts -> lookUp(new TopicPartition(named.topic(), Partitioner.partition(key, counts.get(0)))));
+    }
+
+    private void lookUp(TopicPartition partition) {
+        grant.node().getValue(partition, key, freshness, found -> {
+            reply = () -> send(found.flatMap(value ->
+                    grant.node().partitionCounts(named.topic()).map(counts -> responseOf(value, partition, counts))));
+            replyIfComplete();
         });
     }
 
-    private GetValueResponse responseOf(LatestValue value, TopicPartition partition, byte[] key, List<Integer> counts) {
+    private void replyIfComplete() {
+        if (--awaited == 0) {
+            reply.run();
+        }
+    }
+
+    private void send(Result<GetValueResponse> result) {
+        Answers.send(client, result, response -> response);
+    }
+
+    private GetValueResponse responseOf(LatestValue value, TopicPartition partition, List<Integer> counts) {
         Marks marks = value.marks();
         GetValueResponse.Builder response = GetValueResponse.newBuilder()
                 .setPartition(partition.partition())
