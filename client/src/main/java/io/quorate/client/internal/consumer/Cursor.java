@@ -55,9 +55,6 @@ final class Cursor {
     /** Whether the application was told of missed deletions, and has not answered with a seek yet. */
     private boolean deletesMissed;
 
-    /** Whether the feed has passed offsets after the last decoded record. Another turn may then move the claim there. */
-    private boolean holeFollows;
-
     private boolean paused;
     private boolean closed;
     /** Whether the last {@link #take} has kept the turn, which began at {@code turnSinceNanos}. */
@@ -245,8 +242,6 @@ final class Cursor {
             return;
         }
         noteGenerations(records);
-        holeFollows = !records.isEmpty()
-                && feed.position() > records.get(records.size() - 1).offset() + 1;
         decoded.addAll(records);
         Obstacle obstacle = idle && decoded.isEmpty() ? feed.obstacle().orElse(null) : null;
         if (obstacle instanceof Obstacle.Missing missing) {
@@ -363,7 +358,7 @@ final class Cursor {
         if (keepsTurn) {
             parts.inbox().turns().addFirst(this);
         } else if (gap.isPresent()
-                || feed().filter(feed -> holeFollows || feed.hasNews()).isPresent()) {
+                || feed().filter(PartitionFeed::hasNews).isPresent()) {
             askForTurn();
         }
     }

@@ -105,8 +105,12 @@ public final class PartitionFeed {
         while (obstacle.isEmpty() && records.size() < maxRecords && bytes < MAX_DECODED_BYTES) {
             ReadBatch batch = batches.peek();
             if (batch == null) {
+                if (!records.isEmpty()) {
+                    // A hole after them is left to the next call, so that a consumer gets a turn to pass it.
+                    break;
+                }
                 position = Math.max(position, holesBelow);
-                if (records.isEmpty() && takeItem()) {
+                if (takeItem()) {
                     continue;
                 }
                 break;
@@ -237,9 +241,9 @@ public final class PartitionFeed {
         return pump.staleness();
     }
 
-    /** Whether there are further records or an obstacle. */
+    /** Whether there are further records, a hole or an obstacle. */
     public boolean hasNews() {
-        return obstacle.isPresent() || !batches.isEmpty() || !queue.isEmpty();
+        return obstacle.isPresent() || !batches.isEmpty() || position < holesBelow || !queue.isEmpty();
     }
 
     /** Whether a batch is unpacked. A caller of many feeds stays with this one then, so that it holds only one. */
