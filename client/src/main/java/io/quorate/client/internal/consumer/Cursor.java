@@ -357,8 +357,7 @@ final class Cursor {
                 || feed().filter(PartitionFeed::isWithinBatch).isPresent();
         if (keepsTurn) {
             parts.inbox().turns().addFirst(this);
-        } else if (gap.isPresent()
-                || feed().filter(PartitionFeed::hasNews).isPresent()) {
+        } else if (gap.isPresent() || feed().filter(PartitionFeed::hasNews).isPresent()) {
             askForTurn();
         }
     }
