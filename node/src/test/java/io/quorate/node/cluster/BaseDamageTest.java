@@ -34,6 +34,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.raft.log.EntryId;
+import io.quorate.node.replication.compaction.BaseFiles;
 
 @DisplayName("The base of a compacted partition")
 class BaseDamageTest {
@@ -229,6 +232,22 @@ class BaseDamageTest {
         awaitFailedRepairs();
 
         assertEquals(new LostRecords(0, KEYS), valueOf(acceptLoss(table.leader())));
+
+        assertAllHave(rows);
+    }
+
+    @Test
+    @DisplayName("of a single node is kept if the log has lost the entries that were applied when the base was built")
+    void logHasLostItsEnd() {
+        compact(1);
+        Manifest manifest = table.base(table.leader()).manifest();
+        operator.stopAll();
+        // As after a lost journal, or an accepted loss of the log's end.
+        EntryId lost = new EntryId(manifest.lastEntry().term(), manifest.lastEntry().index() + 5);
+        new BaseFiles(cluster.node(1).disk(), CompactedTopic.DATA).hold(table.groupId, manifest.successor(manifest.name(), lost));
+
+        operator.startAll();
+        cluster.run(10_000);
 
         assertAllHave(rows);
     }

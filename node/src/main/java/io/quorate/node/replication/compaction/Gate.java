@@ -10,6 +10,8 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.AppendRequest;
 import java.util.Optional;
 import java.util.stream.Stream;
+import io.quorate.raft.RaftCore;
+import io.quorate.node.replication.base.Manifest;
 
 /**
  * Decides whether a replica may take a peer's entries or snapshot, given its base. A replica must stay whole, and its
@@ -77,9 +79,23 @@ final class Gate {
     /** Fails a replica that has applied another history than its base's. Either may have the only copy of records. */
     void checkApplied() {
         EntryId last = replica.base().manifest().lastEntry();
-        if (last.index() > 0 && replica.isRunning() && !replica.isBeingReplaced() && replica.contradicts(last)) {
+        if (last.index() > 0 && replica.isRunning() && !replica.isBeingReplaced() && replica.contradicts(last) && !leadsWithoutEnd(replica)) {
             contradict(last.term(), replica.core().self(), last, "its log contradicts the base of " + last);
         }
+    }
+
+    /**
+     * Whether a leader has all entries that went into its base, and lacks only later ones. That follows a lost journal or an
+     * accepted loss. The packs are right and may be the only copy, so the leader names a new last entry.
+     */
+    static boolean leadsWithoutEnd(Replica replica) {
+        Manifest manifest = replica.base().manifest();
+        EntryId packed = manifest.floorEntry();
+        return replica.core().role() == RaftCore.Role.LEADER
+                && replica.contradicts(manifest.lastEntry())
+                && packed.index() <= replica.appliedIndex()
+                && replica.core().terms().knows(packed.index())
+                && !replica.contradicts(packed);
     }
 
     private void contradict(long term, NodeId sender, EntryId own, String reason) {

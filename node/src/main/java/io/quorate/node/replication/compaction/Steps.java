@@ -153,7 +153,7 @@ final class Steps {
     }
 
     private boolean mayWork() {
-        return !isOver() && !replica.isBeingReplaced() && replica.base().isWhole() && !replica.isBehindBase();
+        return !isOver() && !replica.isBeingReplaced() && replica.base().isWhole() && (!replica.isBehindBase() || Gate.leadsWithoutEnd(replica));
     }
 
     private Optional<Schedule> schedule() {
@@ -168,7 +168,7 @@ final class Steps {
         Manifest manifest = replica.base().manifest();
         boolean hasFailed = trouble == Obstacle.FAILING;
         trouble = Obstacle.NONE;
-        Optional<Runnable> work = schedule().flatMap(schedule -> nextInRound(schedule, manifest));
+        Optional<Runnable> work = schedule().filter(schedule -> !replica.isBehindBase()).flatMap(schedule -> nextInRound(schedule, manifest));
         boolean isOutdated = isOutdated(manifest);
         if (hasFailed && (work.isPresent() || isOutdated)) {
             trouble = Obstacle.FAILING;
@@ -212,11 +212,11 @@ final class Steps {
         return hasRoom;
     }
 
-    /** Whether a manifest lacks a break, a trim or a confirmation. */
+    /** Whether a manifest lacks a break, a trim or a confirmation, or names an entry that is lost. */
     private boolean isOutdated(Manifest manifest) {
         Manifest noted = noted(manifest);
         return manifest.floor() > 0
-                && (Breaks.lieBetween(manifest.lastEntry().term(), term)
+                && (Breaks.lieBetween(manifest.lastEntry().term(), term) || replica.isBehindBase()
                         || noted.packs().size() < manifest.packs().size()
                         || !noted.confirmed().equals(manifest.confirmed()));
     }
