@@ -22,6 +22,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import io.quorate.v1.AcceptLossRequest;
+import io.quorate.v1.AcceptLossResponse;
 
 /** Fake nodes on loopback that only describe a healthy cluster, whose topics have 1,000 partitions of three replicas. */
 final class DescribingNodes implements AutoCloseable {
@@ -29,6 +31,9 @@ final class DescribingNodes implements AutoCloseable {
     final List<Integer> sentTopics = new CopyOnWriteArrayList<>();
 
     final Set<Integer> sentGroups = ConcurrentHashMap.newKeySet();
+
+    /** The nodes that were asked to accept a loss, in order. */
+    final List<Integer> acceptedLoss = new CopyOnWriteArrayList<>();
 
     /** These nodes fail when they should send the topics. */
     final Set<Integer> failing = ConcurrentHashMap.newKeySet();
@@ -126,6 +131,13 @@ final class DescribingNodes implements AutoCloseable {
 
         Service(int id) {
             this.id = id;
+        }
+
+        @Override
+        public void acceptLoss(AcceptLossRequest request, StreamObserver<AcceptLossResponse> client) {
+            acceptedLoss.add(id);
+            client.onNext(AcceptLossResponse.newBuilder().setFirstOffset(20).setNextOffset(40).build());
+            client.onCompleted();
         }
 
         @Override

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import io.quorate.v1.CompactionObstacle;
 
 @DisplayName("A command that asks every node")
 @Timeout(120)
@@ -123,6 +124,21 @@ class LargeSurveyTest {
             assertTrue(
                     ran.err().contains("cannot tell whether orders-0/1 is damaged: no answer from node 2, node 3"),
                     ran::err);
+        }
+    }
+
+    @Test
+    @DisplayName("asks the leader to accept a loss only for the partition whose base is damaged, and warns of older values")
+    void lossInBase() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 1)) {
+            nodes.change(2, view -> view.getLocalGroupsBuilder(1).getCompactionBuilder().setObstacle(CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED));
+
+            Ran intact = run(nodes.address(1), "topic accept-loss orders-0/4 --yes");
+            Ran ran = run(nodes.address(1), "topic accept-loss orders-0/1 --yes");
+
+            assertTrue(intact.err().contains("orders-0/4 is served: nothing is lost"), intact::toString);
+            assertEquals(List.of(2), nodes.acceptedLoss, ran::toString);
+            assertTrue(ran.out().contains("20 to 39, except those that are intact; older values of their keys may return"), ran::out);
         }
     }
 

@@ -27,6 +27,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.CompactionObstacle;
 
 @Command(
         name = "accept-loss",
@@ -35,6 +39,8 @@ import picocli.CommandLine.Parameters;
             "All other records are kept. Each lost record keeps its offset, and becomes an empty one with the header quorate.lost.",
             "If the end of the log is destroyed, such records also take all offsets that it may have had.",
             "Refused as long as another replica may still have the records.",
+            "In the packs of a compacted topic, one such record marks the end of each lost range. Older values of the lost keys"
+                    + " may then return.",
             "If another replica has an intact log that reaches into the destroyed end, the partition goes on from that log"
                     + " instead. New records may then get the offsets of lost ones, and readers are told so.",
             "If two damaged replicas each tell you to begin with the other, stop the one that has trimmed the records, and"
@@ -43,6 +49,8 @@ import picocli.CommandLine.Parameters;
                     + " groups first, and check their offsets afterwards."
         })
 final class AcceptLossVerb extends ClientVerb {
+    private static final String OLDER_VALUES = "older values of their keys may return";
+
     @SuppressWarnings("NullAway.Init") // picocli requires a value
     @Parameters(paramLabel = "TOPIC/PARTITION", description = "For example orders/3.")
     private String target;
@@ -71,8 +79,10 @@ final class AcceptLossVerb extends ClientVerb {
                 .orElseThrow(() -> CliException.usage(
                         "\"" + target + "\" names no partition", "for example " + wanted.topic() + "/0"));
         List<String> addresses;
+        boolean isInBase;
         try (ClusterProbe probe = new ClusterProbe(clientConfig(), terminal()::error)) {
-            ClusterSnapshot cluster = probe.snapshot(destructible().addresses(), timeout());
+            Map<Integer, DescribeClusterResponse> answers = probe.answers(destructible().addresses(), timeout());
+            ClusterSnapshot cluster = ClusterSnapshot.of(answers.values());
             GroupView partition = cluster.partition(wanted.topic(), number)
                     .orElseThrow(() -> new CliException(
                             ExitCode.NOT_FOUND,
@@ -80,9 +90,10 @@ final class AcceptLossVerb extends ClientVerb {
                             "there is no partition " + wanted.topic() + "/" + number,
                             "quorate topic list shows the topics",
                             null));
-            addresses =
-                    damaged(cluster, partition).stream().map(probe::addressOf).toList();
-            confirmation.require(terminal(), List.of(price(partition)));
+            isInBase = hasDamagedBase(answers.get(partition.leaderId()), partition);
+            List<NodeView> damaged = isInBase ? List.of(cluster.node(partition.leaderId()).orElseThrow()) : damaged(cluster, partition);
+            addresses = damaged.stream().map(probe::addressOf).toList();
+            confirmation.require(terminal(), List.of(price(partition) + (isInBase ? "; " + OLDER_VALUES : "")));
         }
         AcceptLossResponse lost = acceptOnOne(
                 addresses,
@@ -99,7 +110,7 @@ final class AcceptLossVerb extends ClientVerb {
                                         "partition", number,
                                         "firstOffset", lost.getFirstOffset(),
                                         "nextOffset", lost.getNextOffset()))
-                                : sentence(wanted.topic() + "/" + number, lost));
+                                : sentence(wanted.topic() + "/" + number, lost, isInBase));
         return ExitCode.OK;
     }
 
@@ -111,11 +122,21 @@ final class AcceptLossVerb extends ClientVerb {
                         .collect(Collectors.joining());
     }
 
-    private static String sentence(String partition, AcceptLossResponse lost) {
-        return lost.getFirstOffset() == lost.getNextOffset()
-                ? partition + " continues; on this replica it ends before offset " + lost.getNextOffset()
-                : partition + " continues without the records " + lost.getFirstOffset() + " to "
-                        + (lost.getNextOffset() - 1) + ", except those that are intact";
+    private static String sentence(String partition, AcceptLossResponse lost, boolean isInBase) {
+        if (lost.getFirstOffset() == lost.getNextOffset()) {
+            return partition + (isInBase ? " continues, and no record is lost" : " continues; on this replica it ends before offset " + lost.getNextOffset());
+        }
+        return partition + " continues without the records " + lost.getFirstOffset() + " to " + (lost.getNextOffset() - 1)
+                + ", except those that are intact" + (isInBase ? "; " + OLDER_VALUES : "");
+    }
+
+    /** A replica with a damaged pack still takes appends, so the partition has a leader. */
+    private static boolean hasDamagedBase(@Nullable DescribeClusterResponse leader, GroupView partition) {
+        return leader != null
+                && leader.getLocalGroupsList().stream()
+                        .anyMatch(group -> group.getTopic().equals(partition.topic())
+                                && group.getPartition() == partition.partition()
+                                && group.getCompaction().getObstacle() == CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED);
     }
 
     private static List<NodeView> damaged(ClusterSnapshot cluster, GroupView partition) {
