@@ -202,6 +202,23 @@ class BaseDamageTest {
     }
 
     @Test
+    @DisplayName("is given up although a replica without damage answers, if that replica waits for this very base")
+    void replicaThatLacksTheBase() {
+        compact(3);
+        VirtualNode behind = table.follower();
+        behind.kill();
+        overwrite();
+        rot(cluster.running(), packFile(), LATE);
+        awaitFailedRepairs();
+        behind.start();
+        cluster.run(20_000);
+
+        assertEquals(new LostRecords(KEYS + 60, KEYS + 80), valueOf(acceptLoss(table.leader())));
+
+        assertAllHave(rowsWithout(KEYS + 60, KEYS + 80));
+    }
+
+    @Test
     @DisplayName("of a single node loses no record if only the index of a pack is damaged")
     void damagedIndex() {
         compact(1);

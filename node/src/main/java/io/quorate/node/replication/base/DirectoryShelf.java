@@ -80,20 +80,24 @@ public record DirectoryShelf(Disk disk, Path directory) implements Shelf {
             }
             // A process may have died after it named a file, and before it forced the directory.
             disk.forceDirectory(directory);
-            for (String name : names) {
-                disk.delete(pathOf(name));
-            }
-            if (!names.isEmpty()) {
-                disk.forceDirectory(directory);
-            }
+            deleteDurably(names.stream().filter(name -> name.endsWith(Manifest.SUFFIX)).toList());
+            deleteDurably(names.stream().filter(name -> !name.endsWith(Manifest.SUFFIX)).toList());
         } catch (IOException e) {
             throw StorageException.of(directory, "cannot delete files", e);
         }
     }
 
-    /** Deletes the directory. The manifests go first, so a crash leaves no base that lacks its packs. */
+    private void deleteDurably(List<String> names) throws IOException {
+        for (String name : names) {
+            disk.delete(pathOf(name));
+        }
+        if (!names.isEmpty()) {
+            disk.forceDirectory(directory);
+        }
+    }
+
+    /** Deletes the directory. */
     public void deleteAll() {
-        delete(list().stream().filter(name -> name.endsWith(Manifest.SUFFIX)).toList());
         delete(list());
         try {
             if (disk.exists(directory)) {

@@ -41,7 +41,10 @@ public interface Shelf {
     /** The sorted names of all files, and of the remains of uploads. */
     List<String> list();
 
-    /** Deletes files for good. All others that {@link #list} shows are durable before the first one goes. */
+    /**
+     * Deletes files for good. All others that {@link #list} shows are durable before the first one goes. Manifests go
+     * first, so a crash leaves no base that lacks its packs.
+     */
     void delete(List<String> names);
 
     /** Names a file in messages. */

@@ -306,8 +306,7 @@ public final class BaseKeeper {
             beginCopy(context.self()).start(replica.base().manifest());
         } else if (failedRepairs > 2 && replica.isReadyLeader()) {
             members.others().stream()
-                    .filter(member ->
-                            members.statusOf(member).filter(BaseKeeper::isWhole).isPresent())
+                    .filter(members::mayHaveAllRecords)
                     .findFirst()
                     .ifPresent(replica::handOver);
         }
@@ -316,10 +315,6 @@ public final class BaseKeeper {
     /** Gives up the part of the base that no member has intact. */
     public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
         loss.accept(gone, answer);
-    }
-
-    static boolean isWhole(BaseStatus status) {
-        return status.base().floor() == status.floor();
     }
 
     private void serve(NodeId peer, PeerMessage.BaseRequest request) {

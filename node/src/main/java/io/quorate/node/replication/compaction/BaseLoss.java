@@ -103,13 +103,12 @@ final class BaseLoss {
         }
         for (NodeId member : members.others()) {
             NodeId peer = MemberId.node(member);
-            Optional<PeerMessage.BaseStatus> status = members.statusOf(member);
             if (gone.contains(peer.value())) {
                 continue;
             }
-            if (status.isEmpty() || !(held.isLost() || lackedBy.contains(peer))) {
+            if (members.statusOf(member).isEmpty() || !(held.isLost() || lackedBy.contains(peer))) {
                 return Optional.of("node " + peer.value() + " has not answered, and may have the records");
-            } else if (BaseKeeper.isWhole(status.get())) {
+            } else if (members.mayHaveAllRecords(member)) {
                 return Optional.of("node " + peer.value() + " has the records, and the repair goes on from there");
             }
         }

@@ -113,6 +113,20 @@ final class Members {
                 .isPresent();
     }
 
+    /**
+     * Whether a member knows of no damage, and may have all records below this leader's floor. One that has a lower floor
+     * and needs a snapshot has not: it waits for this leader's base.
+     */
+    boolean mayHaveAllRecords(NodeId member) {
+        long firstIndex = replica.core().terms().firstIndex();
+        boolean needsSnapshot = replica.core().followers().stream()
+                .anyMatch(follower -> follower.follower().equals(member) && (follower.installing() || follower.nextIndex() < firstIndex));
+        return statusOf(member)
+                .filter(status -> status.base().floor() == status.floor())
+                .filter(status -> status.floor() >= replica.base().floor() || !needsSnapshot)
+                .isPresent();
+    }
+
     boolean isHeldByMajority() {
         return replica.core()
                 .membership()
