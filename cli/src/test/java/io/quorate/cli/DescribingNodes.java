@@ -6,6 +6,8 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.quorate.v1.AcceptLossRequest;
+import io.quorate.v1.AcceptLossResponse;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
@@ -22,8 +24,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import io.quorate.v1.AcceptLossRequest;
-import io.quorate.v1.AcceptLossResponse;
 
 /** Fake nodes on loopback that only describe a healthy cluster, whose topics have 1,000 partitions of three replicas. */
 final class DescribingNodes implements AutoCloseable {
@@ -136,7 +136,10 @@ final class DescribingNodes implements AutoCloseable {
         @Override
         public void acceptLoss(AcceptLossRequest request, StreamObserver<AcceptLossResponse> client) {
             acceptedLoss.add(id);
-            client.onNext(AcceptLossResponse.newBuilder().setFirstOffset(20).setNextOffset(40).build());
+            client.onNext(AcceptLossResponse.newBuilder()
+                    .setFirstOffset(20)
+                    .setNextOffset(40)
+                    .build());
             client.onCompleted();
         }
 

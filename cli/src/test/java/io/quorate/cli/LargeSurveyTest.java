@@ -12,6 +12,7 @@ import io.quorate.client.Tls;
 import io.quorate.client.grpc.DirectChannels;
 import io.quorate.node.server.QuorateServer;
 import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.CompactionObstacle;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.NodeState;
@@ -28,7 +29,6 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import io.quorate.v1.CompactionObstacle;
 
 @DisplayName("A command that asks every node")
 @Timeout(120)
@@ -128,17 +128,22 @@ class LargeSurveyTest {
     }
 
     @Test
-    @DisplayName("asks the leader to accept a loss only for the partition whose base is damaged, and warns of older values")
+    @DisplayName(
+            "asks the leader to accept a loss only for the partition whose base is damaged, and warns of older values")
     void lossInBase() throws IOException {
         try (DescribingNodes nodes = new DescribingNodes(3, 1)) {
-            nodes.change(2, view -> view.getLocalGroupsBuilder(1).getCompactionBuilder().setObstacle(CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED));
+            nodes.change(2, view -> view.getLocalGroupsBuilder(1)
+                    .getCompactionBuilder()
+                    .setObstacle(CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED));
 
             Ran intact = run(nodes.address(1), "topic accept-loss orders-0/4 --yes");
             Ran ran = run(nodes.address(1), "topic accept-loss orders-0/1 --yes");
 
             assertTrue(intact.err().contains("orders-0/4 is served: nothing is lost"), intact::toString);
             assertEquals(List.of(2), nodes.acceptedLoss, ran::toString);
-            assertTrue(ran.out().contains("20 to 39, except those that are intact; older values of their keys may return"), ran::out);
+            assertTrue(
+                    ran.out().contains("20 to 39, except those that are intact; older values of their keys may return"),
+                    ran::out);
         }
     }
 

@@ -20,17 +20,17 @@ import io.quorate.node.cluster.diagnosis.ClusterSnapshot.State;
 import io.quorate.v1.AcceptLossRequest;
 import io.quorate.v1.AcceptLossResponse;
 import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.CompactionObstacle;
+import io.quorate.v1.DescribeClusterResponse;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import io.quorate.v1.DescribeClusterResponse;
-import io.quorate.v1.CompactionObstacle;
 
 @Command(
         name = "accept-loss",
@@ -81,7 +81,8 @@ final class AcceptLossVerb extends ClientVerb {
         List<String> addresses;
         boolean isInBase;
         try (ClusterProbe probe = new ClusterProbe(clientConfig(), terminal()::error)) {
-            Map<Integer, DescribeClusterResponse> answers = probe.answers(destructible().addresses(), timeout());
+            Map<Integer, DescribeClusterResponse> answers =
+                    probe.answers(destructible().addresses(), timeout());
             ClusterSnapshot cluster = ClusterSnapshot.of(answers.values());
             GroupView partition = cluster.partition(wanted.topic(), number)
                     .orElseThrow(() -> new CliException(
@@ -91,7 +92,8 @@ final class AcceptLossVerb extends ClientVerb {
                             "quorate topic list shows the topics",
                             null));
             isInBase = hasDamagedBase(answers.get(partition.leaderId()), partition);
-            List<NodeView> damaged = isInBase ? List.of(cluster.node(partition.leaderId()).orElseThrow()) : damaged(cluster, partition);
+            List<NodeView> damaged =
+                    isInBase ? List.of(cluster.node(partition.leaderId()).orElseThrow()) : damaged(cluster, partition);
             addresses = damaged.stream().map(probe::addressOf).toList();
             confirmation.require(terminal(), List.of(price(partition) + (isInBase ? "; " + OLDER_VALUES : "")));
         }
@@ -124,10 +126,13 @@ final class AcceptLossVerb extends ClientVerb {
 
     private static String sentence(String partition, AcceptLossResponse lost, boolean isInBase) {
         if (lost.getFirstOffset() == lost.getNextOffset()) {
-            return partition + (isInBase ? " continues, and no record is lost" : " continues; on this replica it ends before offset " + lost.getNextOffset());
+            return partition
+                    + (isInBase
+                            ? " continues, and no record is lost"
+                            : " continues; on this replica it ends before offset " + lost.getNextOffset());
         }
-        return partition + " continues without the records " + lost.getFirstOffset() + " to " + (lost.getNextOffset() - 1)
-                + ", except those that are intact" + (isInBase ? "; " + OLDER_VALUES : "");
+        return partition + " continues without the records " + lost.getFirstOffset() + " to "
+                + (lost.getNextOffset() - 1) + ", except those that are intact" + (isInBase ? "; " + OLDER_VALUES : "");
     }
 
     /** A replica with a damaged pack still takes appends, so the partition has a leader. */
@@ -136,7 +141,8 @@ final class AcceptLossVerb extends ClientVerb {
                 && leader.getLocalGroupsList().stream()
                         .anyMatch(group -> group.getTopic().equals(partition.topic())
                                 && group.getPartition() == partition.partition()
-                                && group.getCompaction().getObstacle() == CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED);
+                                && group.getCompaction().getObstacle()
+                                        == CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED);
     }
 
     private static List<NodeView> damaged(ClusterSnapshot cluster, GroupView partition) {

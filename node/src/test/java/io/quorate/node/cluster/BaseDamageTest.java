@@ -20,8 +20,11 @@ import io.quorate.node.api.Result;
 import io.quorate.node.cluster.CompactedTopic.Row;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.replication.base.BaseFile;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.compaction.BaseFiles;
 import io.quorate.node.replication.repair.ScrubSettings;
+import io.quorate.raft.log.EntryId;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,9 +37,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import io.quorate.node.replication.base.Manifest;
-import io.quorate.raft.log.EntryId;
-import io.quorate.node.replication.compaction.BaseFiles;
 
 @DisplayName("The base of a compacted partition")
 class BaseDamageTest {
@@ -260,8 +260,10 @@ class BaseDamageTest {
         Manifest manifest = table.base(table.leader()).manifest();
         operator.stopAll();
         // As after a lost journal, or an accepted loss of the log's end.
-        EntryId lost = new EntryId(manifest.lastEntry().term(), manifest.lastEntry().index() + 5);
-        new BaseFiles(cluster.node(1).disk(), CompactedTopic.DATA).hold(table.groupId, manifest.successor(manifest.name(), lost));
+        EntryId lost =
+                new EntryId(manifest.lastEntry().term(), manifest.lastEntry().index() + 5);
+        new BaseFiles(cluster.node(1).disk(), CompactedTopic.DATA)
+                .hold(table.groupId, manifest.successor(manifest.name(), lost));
 
         operator.startAll();
         cluster.run(10_000);

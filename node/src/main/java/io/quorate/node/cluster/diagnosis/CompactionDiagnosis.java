@@ -168,7 +168,7 @@ public final class CompactionDiagnosis {
                         progress,
                         "compaction waits, because a pack is damaged",
                         "bring back all replicas, so that the pack is copied from one of them; if none has it intact,"
- + " `quorate topic accept-loss` gives up the damaged part");
+                                + " `quorate topic accept-loss` gives up the damaged part");
             case COMPACTION_OBSTACLE_FAILING ->
                 waits(progress, "compaction has failed, and is tried again", "the log of the leader's node says why");
         };

@@ -80,8 +80,12 @@ public record DirectoryShelf(Disk disk, Path directory) implements Shelf {
             }
             // A process may have died after it named a file, and before it forced the directory.
             disk.forceDirectory(directory);
-            deleteDurably(names.stream().filter(name -> name.endsWith(Manifest.SUFFIX)).toList());
-            deleteDurably(names.stream().filter(name -> !name.endsWith(Manifest.SUFFIX)).toList());
+            deleteDurably(names.stream()
+                    .filter(name -> name.endsWith(Manifest.SUFFIX))
+                    .toList());
+            deleteDurably(names.stream()
+                    .filter(name -> !name.endsWith(Manifest.SUFFIX))
+                    .toList());
         } catch (IOException e) {
             throw StorageException.of(directory, "cannot delete files", e);
         }

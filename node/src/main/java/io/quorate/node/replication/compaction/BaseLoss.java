@@ -13,7 +13,6 @@ import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.replication.replica.Replica;
-import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.CodecUnavailableException;

@@ -2,7 +2,9 @@
 package io.quorate.node.replication.compaction;
 
 import io.quorate.node.api.Breaks;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.raft.RaftCore;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
@@ -10,8 +12,6 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.AppendRequest;
 import java.util.Optional;
 import java.util.stream.Stream;
-import io.quorate.raft.RaftCore;
-import io.quorate.node.replication.base.Manifest;
 
 /**
  * Decides whether a replica may take a peer's entries or snapshot, given its base. A replica must stay whole, and its
@@ -79,7 +79,11 @@ final class Gate {
     /** Fails a replica that has applied another history than its base's. Either may have the only copy of records. */
     void checkApplied() {
         EntryId last = replica.base().manifest().lastEntry();
-        if (last.index() > 0 && replica.isRunning() && !replica.isBeingReplaced() && replica.contradicts(last) && !leadsWithoutEnd(replica)) {
+        if (last.index() > 0
+                && replica.isRunning()
+                && !replica.isBeingReplaced()
+                && replica.contradicts(last)
+                && !leadsWithoutEnd(replica)) {
             contradict(last.term(), replica.core().self(), last, "its log contradicts the base of " + last);
         }
     }

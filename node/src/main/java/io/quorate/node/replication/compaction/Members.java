@@ -120,7 +120,8 @@ final class Members {
     boolean mayHaveAllRecords(NodeId member) {
         long firstIndex = replica.core().terms().firstIndex();
         boolean needsSnapshot = replica.core().followers().stream()
-                .anyMatch(follower -> follower.follower().equals(member) && (follower.installing() || follower.nextIndex() < firstIndex));
+                .anyMatch(follower -> follower.follower().equals(member)
+                        && (follower.installing() || follower.nextIndex() < firstIndex));
         return statusOf(member)
                 .filter(status -> status.base().floor() == status.floor())
                 .filter(status -> status.floor() >= replica.base().floor() || !needsSnapshot)

@@ -153,7 +153,10 @@ final class Steps {
     }
 
     private boolean mayWork() {
-        return !isOver() && !replica.isBeingReplaced() && replica.base().isWhole() && (!replica.isBehindBase() || Gate.leadsWithoutEnd(replica));
+        return !isOver()
+                && !replica.isBeingReplaced()
+                && replica.base().isWhole()
+                && (!replica.isBehindBase() || Gate.leadsWithoutEnd(replica));
     }
 
     private Optional<Schedule> schedule() {
@@ -168,7 +171,9 @@ final class Steps {
         Manifest manifest = replica.base().manifest();
         boolean hasFailed = trouble == Obstacle.FAILING;
         trouble = Obstacle.NONE;
-        Optional<Runnable> work = schedule().filter(schedule -> !replica.isBehindBase()).flatMap(schedule -> nextInRound(schedule, manifest));
+        Optional<Runnable> work = schedule()
+                .filter(schedule -> !replica.isBehindBase())
+                .flatMap(schedule -> nextInRound(schedule, manifest));
         boolean isOutdated = isOutdated(manifest);
         if (hasFailed && (work.isPresent() || isOutdated)) {
             trouble = Obstacle.FAILING;
@@ -216,7 +221,8 @@ final class Steps {
     private boolean isOutdated(Manifest manifest) {
         Manifest noted = noted(manifest);
         return manifest.floor() > 0
-                && (Breaks.lieBetween(manifest.lastEntry().term(), term) || replica.isBehindBase()
+                && (Breaks.lieBetween(manifest.lastEntry().term(), term)
+                        || replica.isBehindBase()
                         || noted.packs().size() < manifest.packs().size()
                         || !noted.confirmed().equals(manifest.confirmed()));
     }

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.Snapshot;
+import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.base.Base;
@@ -32,7 +33,6 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import io.quorate.logstore.sim.SimulatedCrash;
 
 @DisplayName("The files of a base")
 class BaseFilesTest {
@@ -150,18 +150,24 @@ class BaseFilesTest {
     }
 
     @Test
-    @DisplayName("of a base that was never used are deleted so that no power failure leaves its manifest without its pack")
+    @DisplayName(
+            "of a base that was never used are deleted so that no power failure leaves its manifest without its pack")
     void manifestGoesFirst() {
         for (int seed = 0; seed < 40; seed++) {
             SimulatedDisk failing = new SimulatedDisk(seed);
             Shelf own = new DirectoryShelf(failing, DIRECTORY);
-            Manifest unused = new Builder(own, PackLimits.DEFAULT).pack(new History().append("a=1")).manifest();
+            Manifest unused = new Builder(own, PackLimits.DEFAULT)
+                    .pack(new History().append("a=1"))
+                    .manifest();
             failing.crashAfter(1 + seed % 4);
 
             assertThrows(SimulatedCrash.class, new Base(own, Manifest.NONE)::deleteOthers);
 
             Shelf after = new DirectoryShelf(failing.reopen(), DIRECTORY);
-            assertTrue(Base.manifestsOn(after).isEmpty() || new Base(after, unused).missing().isEmpty(), "seed " + seed);
+            assertTrue(
+                    Base.manifestsOn(after).isEmpty()
+                            || new Base(after, unused).missing().isEmpty(),
+                    "seed " + seed);
         }
     }
 

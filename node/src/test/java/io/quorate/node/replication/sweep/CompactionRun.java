@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Measures compaction on a real disk. It writes each key, then every second one again, and prints the rates and the most
- * memory that was alive.
+ * Measures compaction on a real disk. It writes each key, then every second one again, and prints the rates per second of
+ * processor time, and the most memory that was alive.
  *
  * <p>Arguments: an empty directory, the number of keys, the bytes of a value, and optionally a codec and the keys of a
  * pack.
@@ -63,12 +63,12 @@ public final class CompactionRun {
     }
 
     private void run(PackLimits limits) {
-        long start = System.nanoTime();
+        long start = processorNanos();
         Shelf shelf = builder.base().shelf();
         builder.take(name -> watched(new PackStep(shelf, name, this::read, 0, endOffset(), limits)));
         report("pack", start);
 
-        start = System.nanoTime();
+        start = processorNanos();
         Sweep sweep = builder.newSweep(0, 0);
         long before = builder.manifest().bytes();
         do {
@@ -76,7 +76,7 @@ public final class CompactionRun {
         } while (!sweep.isFinished());
         report("sweep", start, before);
 
-        start = System.nanoTime();
+        start = processorNanos();
         for (int i = 0; i < 5_000; i++) {
             if (builder.base().findKey(key(i * 7_919L % keys)).isEmpty()) {
                 throw new IllegalStateException("a key is lost");
@@ -84,7 +84,7 @@ public final class CompactionRun {
         }
         List<Pack> packs = builder.manifest().packs();
         System.out.printf(
-                Locale.ROOT, "look-up: %d us in %d packs%n", (System.nanoTime() - start) / 5_000_000, packs.size());
+                Locale.ROOT, "look-up: %d us in %d packs%n", (processorNanos() - start) / 5_000_000, packs.size());
         System.out.println(packs.stream().mapToLong(Pack::records).sum() + " records are left");
     }
 
@@ -93,7 +93,7 @@ public final class CompactionRun {
     }
 
     private void report(String work, long startNanos, long bytes) {
-        double seconds = (System.nanoTime() - startNanos - otherNanos) / 1e9;
+        double seconds = (processorNanos() - startNanos - otherNanos) / 1e9;
         System.out.printf(
                 Locale.ROOT,
                 "%s: %.0f MB/s, %.0f records/s, at most %d MiB alive%n",
@@ -105,6 +105,11 @@ public final class CompactionRun {
         mostLiveBytes = 0;
     }
 
+    /** Of this thread, so that other work on the machine does not count. Nor does the wait for the disk. */
+    private static long processorNanos() {
+        return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+    }
+
     private long endOffset() {
         return keys + keys / 2L;
     }
@@ -114,7 +119,7 @@ public final class CompactionRun {
     }
 
     private List<StoredBatch> read(long offset, int maxBytes) {
-        long start = System.nanoTime();
+        long start = processorNanos();
         long base = offset - offset % batchRecords;
         long next = Math.min(endOffset(), base + batchRecords);
         RecordBatchBuilder batch = RecordBatchBuilder.version2(2 * BATCH_BYTES, compressor);
@@ -127,7 +132,7 @@ public final class CompactionRun {
         }
         StoredBatch stored =
                 new StoredBatch(base, next, batch.recordCount(), 1, base, Payload.wrap(batch.build(0, 0, 0)));
-        otherNanos += System.nanoTime() - start;
+        otherNanos += processorNanos() - start;
         return List.of(stored);
     }
 
@@ -161,11 +166,11 @@ public final class CompactionRun {
     }
 
     private void measureMemory() {
-        long start = System.nanoTime();
+        long start = processorNanos();
         ManagementFactory.getMemoryMXBean().gc();
         mostLiveBytes = Math.max(
                 mostLiveBytes,
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
-        otherNanos += System.nanoTime() - start;
+        otherNanos += processorNanos() - start;
     }
 }
