@@ -23,7 +23,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,18 +40,31 @@ class CompactedTopicTest {
             "max.compaction.lag.ms", "200",
             "delete.retention.ms", "0"));
 
-    @AutoClose
-    private final TestCluster cluster =
-            TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "100"));
+    private static TestCluster cluster;
 
-    private final NumberedTopic topic = NumberedTopic.create(cluster, 3);
     private final Map<Integer, String> table = new TreeMap<>();
     private List<String> codecs = List.of();
+
+    @SuppressWarnings("NullAway.Init") // The test creates it, unless its client is left out.
+    private NumberedTopic topic;
+
+    @BeforeAll
+    static void start() {
+        cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "100"));
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
 
     @ParameterizedTest(name = "{0}")
     @EnumSource
     @DisplayName("gets the right table in each codec, through a killed leader, and after it has resumed in a hole")
     void folds(Client client) throws IOException {
+        client.assumeChosen();
+        cluster.restore();
+        topic = NumberedTopic.create(cluster, 3);
         codecs = client.codecs();
         List<Seen> seen = new ArrayList<>();
         cluster.client().admin().alterTopic(topic.name, 0, 0, EAGER);
