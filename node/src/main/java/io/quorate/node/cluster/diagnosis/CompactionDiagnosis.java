@@ -126,7 +126,7 @@ public final class CompactionDiagnosis {
                     Severity.INFO,
                     "compaction keeps the records without a key: " + progress.getKeylessRecords(),
                     List.of(),
-                    "give each record a key; only a retention or a trim deletes the others"));
+                    "give each record a key; only a retention or a trim deletes those that are stored"));
         }
         if (progress.getUndecodableBatches() > 0) {
             found.add(new Finding(
