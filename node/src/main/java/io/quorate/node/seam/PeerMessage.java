@@ -451,6 +451,7 @@ public sealed interface PeerMessage {
      * @param floor the sender can take no base with a lower one
      * @param sweptOffset that of the sender's manifest
      * @param lackingBytes the rest of a base that the sender copies; 0 if it copies none
+     * @param isQueued whether that copy waits for others on the sender's node, which counts as progress
      * @param lastIndex if not 0, the sender's log ends here, and needs a further entry before it can be trimmed
      * @param hasMajority whether a majority of the group holds this base
      */
@@ -461,6 +462,7 @@ public sealed interface PeerMessage {
             long floor,
             long sweptOffset,
             long lackingBytes,
+            boolean isQueued,
             long lastIndex,
             boolean hasMajority,
             boolean wantsAnswer)

@@ -118,6 +118,52 @@ class BaseCopyTest {
     }
 
     @Test
+    @DisplayName("advances on a replica that copies more slowly than the leader packs")
+    void fallsBehind() {
+        compact(10);
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 1.0), 0).value();
+        cluster.network().delay(message -> message instanceof PeerMessage.BasePiece, 400);
+
+        for (int second = 0; second < 12; second++) {
+            topic.overwrite(240, 1);
+            cluster.run(1_000);
+        }
+
+        long floor = topic.base(topic.follower()).floor();
+        assertTrue(floor > 400, "its floor is " + floor);
+    }
+
+    @Test
+    @DisplayName("arrives over a network that loses a piece of each pack")
+    void lossyNetwork() {
+        int[] pieces = {0};
+        cluster.network().drop((from, message) ->
+                message instanceof PeerMessage.BasePiece sent && sent.piece().size() > 10_000 && ++pieces[0] % 2 == 0);
+
+        compact(200);
+
+        topic.assertEqualTables();
+    }
+
+    @Test
+    @DisplayName("is kept by a replica without room if deleting it would not make room")
+    void noRoomAnyway() {
+        compact(10);
+        VirtualNode full = topic.follower();
+        cluster.network().drop((from, message) -> from.equals(full.id()) && message instanceof PeerMessage.BaseRequest);
+        topic.overwrite(200, 1);
+        topic.await("a sweep", () -> topic.base(topic.leader()).manifest().sweptOffset() == 210);
+        full.disk().leaveFree(VirtualCluster.DISK.criticalFreeBytes() / 2 + 100_000);
+        cluster.run(2_000);
+
+        cluster.network().drop((from, message) -> false);
+        cluster.run(5_000);
+
+        assertTrue(topic.base(full).isWhole());
+        assertEquals(210, topic.rows(full).size());
+    }
+
+    @Test
     @DisplayName("is taken over by a new leader from a member that has a newer one")
     void newLeaderAdopts() {
         VirtualNode first = topic.leader();

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.node.api.CompactionStatus.Obstacle;
 import io.quorate.node.api.TopicSetting;
@@ -336,6 +338,44 @@ class CompactionTest {
         cluster.all().forEach(node -> node.disk().leaveFree(1L << 30));
         topic.awaitCompacted();
         topic.await("no obstacle", () -> topic.status().obstacle() == Obstacle.NONE);
+    }
+
+    @Test
+    @DisplayName("makes other topics leave room for a step only while it exists")
+    void roomForStep() {
+        new CompactedTopic(cluster, EAGER);
+        TopicPartition orders = cluster.topic("orders");
+        cluster.all().forEach(node -> node.disk().leaveFree(VirtualCluster.DISK.criticalFreeBytes() + 200_000));
+        cluster.run(2_000);
+        assertEquals(Refusal.Reason.DISK_FULL, cluster.append(orders, VirtualCluster.plain("a")).refusal.reason());
+
+        cluster.delete("table").value();
+        cluster.all().forEach(node -> node.disk().leaveFree(1L << 30));
+        cluster.run(2_000);
+        cluster.all().forEach(node -> node.disk().leaveFree(VirtualCluster.DISK.criticalFreeBytes() + 200_000));
+        cluster.run(2_000);
+
+        assertEquals(0, cluster.append(orders, VirtualCluster.plain("b")).baseOffset);
+    }
+
+    @Test
+    @DisplayName("writes no manifests without end while a long pause has left the time in doubt")
+    void timeInDoubt() {
+        CompactedTopic topic = new CompactedTopic(cluster, EAGER);
+        cluster.all().forEach(VirtualNode::kill);
+        cluster.pauseAll(HOUR);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.run(5_000);
+
+        topic.put("deleted", null);
+        topic.put("last", "x");
+        cluster.run(4_000);
+
+        Manifest manifest = topic.base(topic.leader()).manifest();
+        assertEquals(2, manifest.sweptOffset());
+        assertTrue(manifest.name().number() < 5, manifest.name()::toString);
+        assertEquals(Obstacle.NO_TIME, topic.status().obstacle());
     }
 
     @Test

@@ -31,7 +31,8 @@ final class BaseCodec {
                     .setRandom(status.base().random())
                     .setSweptOffset(status.sweptOffset())
                     .setLackingBytes(status.lackingBytes())
-                    .setLastIndex(status.lastIndex())
+                    .setIsQueued(status.isQueued())
+.setLastIndex(status.lastIndex())
                     .setHasMajority(status.hasMajority())
                     .setWantsAnswer(status.wantsAnswer());
         } else if (message instanceof PeerMessage.BaseRequest request) {
@@ -73,6 +74,7 @@ final class BaseCodec {
                 notNegative("floor", frame.getFloor()),
                 notNegative("swept_offset", status.getSweptOffset()),
                 notNegative("lacking_bytes", status.getLackingBytes()),
+status.getIsQueued(),
                 notNegative("last_index", status.getLastIndex()),
                 status.getHasMajority(),
                 status.getWantsAnswer());

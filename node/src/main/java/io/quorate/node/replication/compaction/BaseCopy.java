@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.compaction;
 
+import io.quorate.node.replication.base.Pack;
+import java.util.stream.Stream;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.base.BaseFile;
@@ -48,6 +50,9 @@ final class BaseCopy {
     /** How long a request waits for its answer, in election timeouts. */
     private static final int ANSWER_PATIENCE = 5;
 
+    /** How often a silent member is asked for a piece. Giving up would discard the rest of the file. */
+    private static final int ROUNDS_PER_PIECE = 4;
+
     private static final int LOOKS_PER_ELECTION_TIMEOUT = 20;
 
     interface Listener {
@@ -94,6 +99,11 @@ final class BaseCopy {
     /** True while neither a task nor the turn is under way, so that the copy can end at once. */
     private boolean isWaiting;
 
+    /** Whether the copy waits for other copies of this node, and what it does then. */
+    private boolean isQueued;
+
+    private Runnable inTurn = () -> {};
+
     /** Claims the files, which must be free. */
     BaseCopy(Replica replica, Compactor node, LocalBase local, Members members, NodeId source, Listener listener) {
         this.replica = replica;
@@ -103,7 +113,10 @@ final class BaseCopy {
         this.members = members;
         this.source = source;
         this.listener = listener;
-        this.turn = () -> later(0, this::openFile);
+        this.turn = () -> {
+            isQueued = false;
+            later(0, inTurn);
+        };
         local.claim();
     }
 
@@ -113,7 +126,31 @@ final class BaseCopy {
                 && (!own.isWhole() || other.compareTo(Members.idOf(own.manifest())) > 0);
     }
 
+    /** The first turn also covers the manifest, so that it is fresh when its first file is fetched. */
     void start() {
+        enqueue(this::askForManifest);
+    }
+
+    private void enqueue(Runnable next) {
+        node.copies.leave(turn);
+        inTurn = next;
+        isQueued = true;
+        waitInQueue();
+        node.copies.enter(turn);
+    }
+
+    private void waitInQueue() {
+        later(members.electionNanos(), () -> {
+            waitInQueue();
+            listener.onProgress();
+        });
+    }
+
+    boolean isQueued() {
+        return isQueued;
+    }
+
+    private void askForManifest() {
         ask(source, "", 0, piece -> {
             Manifest offered;
             try {
@@ -122,12 +159,16 @@ final class BaseCopy {
                 fail("node " + source.value() + " has sent no manifest");
                 return;
             }
-            start(offered);
+            examine(offered);
         });
     }
 
     /** Starts with a manifest that is known. */
     void start(Manifest manifest) {
+        enqueue(() -> examine(manifest));
+    }
+
+    private void examine(Manifest manifest) {
         target = manifest;
         if (isAcceptable()) {
             HeldBase own = replica.base();
@@ -183,7 +224,8 @@ final class BaseCopy {
         if (!own.isLost() && !others.isEmpty()) {
             local.shelf().delete(List.copyOf(others));
         }
-        return target.files().stream()
+        // The snapshot comes first, because the source deletes it with its next pack. Only sweeps delete packs.
+        return Stream.concat(target.snapshot().stream(), target.packs().stream().map(Pack::file))
                 .filter(named -> !intact.contains(named.name()))
                 .toList();
     }
@@ -191,16 +233,19 @@ final class BaseCopy {
     private void onSurveyed(List<BaseFile> missing) {
         wanted.addAll(missing);
         lackingBytes = missing.stream().mapToLong(BaseFile::bytes).sum();
-        nextFile();
+        if (wanted.isEmpty() || !local.isInUse()) {
+            nextFile();
+        } else {
+            openFile();
+        }
     }
 
     private void nextFile() {
-        node.copies.leave(turn);
         if (wanted.isEmpty() || !local.isInUse()) {
+            node.copies.leave(turn);
             install(members.nowNanos());
         } else {
-            isWaiting = true;
-            node.copies.enter(turn);
+            enqueue(this::openFile);
         }
     }
 
@@ -230,8 +275,10 @@ final class BaseCopy {
                 .flatMap(member -> members.statusOf(member).stream())
                 .anyMatch(status -> status.hasMajority() && status.base().equals(Members.idOf(target)));
         HeldBase own = replica.base();
-        boolean gains =
-                !new LinkedHashSet<>(target.files()).containsAll(own.manifest().files());
+        Set<Pack> old = new LinkedHashSet<>(own.manifest().packs());
+        target.packs().forEach(old::remove);
+        long freedBytes = old.stream().mapToLong(Pack::bytes).sum();
+        boolean gains = freedBytes > 0 && context.disk().space().hasRoomForStep(lackingBytes - freedBytes);
         if (!isSafe || !(gains || own.isLost())) {
             fail("the disk has no room");
             return;
@@ -260,9 +307,11 @@ final class BaseCopy {
 
     private void askForPiece(FileCopy copy) {
         String name = wanted.element().name();
+        // A repair has its own intact pieces, so it loses nothing by starting again.
+        int rounds = replica.base().damagedFiles().contains(name) ? 1 : ROUNDS_PER_PIECE;
         if (!local.isInUse()) {
             fail("the replica stops");
-        } else if (asked++ == peers.size()) {
+        } else if (answered.size() == peers.size() || asked++ == rounds * peers.size()) {
             listener.onNobodySent(name, new TreeSet<>(answered));
             fail("no member has sent " + name);
         } else {
@@ -331,6 +380,7 @@ final class BaseCopy {
 
     private void later(long nanos, Runnable then) {
         isWaiting = true;
+        timer.cancel();
         timer = context.loop().schedule(nanos, () -> {
             isWaiting = false;
             then.run();

@@ -85,7 +85,7 @@ public final class BaseKeeper {
         this.members = new Members(replica);
         this.gate = new Gate(replica);
         this.loss = new BaseLoss(replica, node, local, members);
-        context.disk().space().leaveRoomForStep(node.roomFor(Long.MAX_VALUE));
+        node.countKeepers(1, context.disk().space());
     }
 
     public void configure(Optional<Compaction> compaction) {
@@ -100,6 +100,7 @@ public final class BaseKeeper {
     /** {@code then} runs when no task changes the base any more. */
     public void stop(Runnable then) {
         loss.refuseWaiting("the replica has stopped");
+        node.countKeepers(-1, context.disk().space());
         local.stop(then);
         endOldWork();
     }
@@ -223,6 +224,7 @@ public final class BaseKeeper {
                                 held.floor(),
                                 held.manifest().sweptOffset(),
                                 copy == null ? 0 : copy.lackingBytes(),
+ copy != null && copy.isQueued(),
                                 partition.awaitsEntryAfter(),
                                 members.isHeldByMajority(),
                                 wantsAnswer));
@@ -399,7 +401,7 @@ public final class BaseKeeper {
         if (leading.trouble() != Obstacle.NONE || settings.isEmpty()) {
             return leading.trouble();
         }
-        if (context.time().earliestMillis() == 0) {
+        if (!new Schedule(settings.get(), context.time().earliestMillis()).isSureOf(context.time().millis())) {
             return Obstacle.NO_TIME;
         }
         return absent().isEmpty() ? Obstacle.NONE : Obstacle.MEMBER_ABSENT;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.compaction;
 
+import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.sweep.PackLimits;
 import io.quorate.raft.Prng;
 import java.util.function.Consumer;
@@ -27,6 +28,7 @@ public final class Compactor {
 
     final Turns copies = new Turns(COPIES_AT_ONCE);
     Registry registry = then -> then.accept(false);
+    private int keepers;
 
     /** @param segmentBytes the size of this node's segments. Smaller ones make all limits of a pack smaller */
     public Compactor(BaseFiles files, int segmentBytes, Prng prng) {
@@ -44,6 +46,12 @@ public final class Compactor {
     /** No step starts before this call. */
     public void checkSettingsWith(Registry current) {
         registry = current;
+    }
+
+    /** Appends leave room for a step while this node has a keeper. */
+    void countKeepers(int change, DiskSpace space) {
+        keepers += change;
+        space.leaveRoomForStep(keepers > 0 ? roomFor(Long.MAX_VALUE) : 0);
     }
 
     /** The room that a step needs for this much input. */

@@ -84,6 +84,9 @@ final class Members {
     void hear(NodeId member, BaseStatus status) {
         Heard known = heard().computeIfAbsent(member, first -> new Heard(status, nowNanos()));
         boolean copiesOn = status.lackingBytes() > 0 && status.lackingBytes() < known.lackingBytes;
+        if (status.isQueued()) {
+            known.progressNanos = nowNanos();
+        }
         if (copiesOn || status.base().compareTo(known.status.base()) > 0) {
             known.progressNanos = nowNanos();
             known.lackingBytes = copiesOn ? status.lackingBytes() : Long.MAX_VALUE;

@@ -130,7 +130,7 @@ record Schedule(Compaction settings, long earliestMillis) {
         List<Manifest.Confirmed> all = validConfirmations(manifest);
         boolean isSpaced = all.isEmpty()
                 || isOlder(all.get(all.size() - 1).millis(), settings.deleteRetentionMillis() / CONFIRMATIONS);
-        if (earliestMillis == 0 || !isSpaced || !awaitsConfirmation(manifest)) {
+        if (!isSureOf(nowMillis) || !isSpaced || !awaitsConfirmation(manifest)) {
             return manifest.confirmed();
         }
         while (all.size() > 1 && (isExpired(all.get(1)) || all.size() > 2 * CONFIRMATIONS)) {
@@ -138,6 +138,11 @@ record Schedule(Compaction settings, long earliestMillis) {
         }
         all.add(new Manifest.Confirmed(manifest.sweptOffset(), Math.max(nowMillis, earliestMillis)));
         return all;
+    }
+
+    /** False while the cluster's time is unknown, or in doubt after a leap. */
+    boolean isSureOf(long nowMillis) {
+        return earliestMillis > 0 && !isFuture(nowMillis);
     }
 
     /** A wrong clock must not keep tombstones for ever. */
