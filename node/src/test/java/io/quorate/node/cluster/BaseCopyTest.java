@@ -121,7 +121,8 @@ class BaseCopyTest {
     @DisplayName("advances on a replica that copies more slowly than the leader packs")
     void fallsBehind() {
         compact(10);
-        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 1.0), 0).value();
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 1.0), 0)
+                .value();
         cluster.network().delay(message -> message instanceof PeerMessage.BasePiece, 400);
 
         for (int second = 0; second < 12; second++) {
@@ -137,8 +138,10 @@ class BaseCopyTest {
     @DisplayName("arrives over a network that loses a piece of each pack")
     void lossyNetwork() {
         int[] pieces = {0};
-        cluster.network().drop((from, message) ->
-                message instanceof PeerMessage.BasePiece sent && sent.piece().size() > 10_000 && ++pieces[0] % 2 == 0);
+        cluster.network()
+                .drop((from, message) -> message instanceof PeerMessage.BasePiece sent
+                        && sent.piece().size() > 10_000
+                        && ++pieces[0] % 2 == 0);
 
         compact(200);
 

@@ -8,10 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.CompactionStatus;
-import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
-import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
@@ -205,8 +203,13 @@ final class CompactedTopic {
                 && base(node).isWhole()
                 && node.disk().list(baseDirectory()).size() == manifest.files().size() + 1
                 && segments(node) == 1
-                && VirtualCluster.localTail(node, TABLE) instanceof Result.Ok<Marks> tail
-                && tail.value().highWatermark() == nextOffset;
+                && node.sources()
+                                .replicas()
+                                .reports()
+                                .view(groupId)
+                                .orElseThrow()
+                                .appliedIndex()
+                        >= manifest.lastEntry().index();
     }
 
     Path baseDirectory() {

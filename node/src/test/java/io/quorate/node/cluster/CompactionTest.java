@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.TopicPartition;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.node.api.CompactionStatus.Obstacle;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.Manifest;
@@ -347,7 +347,9 @@ class CompactionTest {
         TopicPartition orders = cluster.topic("orders");
         cluster.all().forEach(node -> node.disk().leaveFree(VirtualCluster.DISK.criticalFreeBytes() + 200_000));
         cluster.run(2_000);
-        assertEquals(Refusal.Reason.DISK_FULL, cluster.append(orders, VirtualCluster.plain("a")).refusal.reason());
+        assertEquals(
+                Refusal.Reason.DISK_FULL,
+                cluster.append(orders, VirtualCluster.plain("a")).refusal.reason());
 
         cluster.delete("table").value();
         cluster.all().forEach(node -> node.disk().leaveFree(1L << 30));

@@ -32,7 +32,7 @@ final class BaseCodec {
                     .setSweptOffset(status.sweptOffset())
                     .setLackingBytes(status.lackingBytes())
                     .setIsQueued(status.isQueued())
-.setLastIndex(status.lastIndex())
+                    .setLastIndex(status.lastIndex())
                     .setHasMajority(status.hasMajority())
                     .setWantsAnswer(status.wantsAnswer());
         } else if (message instanceof PeerMessage.BaseRequest request) {
@@ -74,7 +74,7 @@ final class BaseCodec {
                 notNegative("floor", frame.getFloor()),
                 notNegative("swept_offset", status.getSweptOffset()),
                 notNegative("lacking_bytes", status.getLackingBytes()),
-status.getIsQueued(),
+                status.getIsQueued(),
                 notNegative("last_index", status.getLastIndex()),
                 status.getHasMajority(),
                 status.getWantsAnswer());

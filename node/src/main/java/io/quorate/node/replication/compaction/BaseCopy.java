@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.compaction;
 
-import io.quorate.node.replication.base.Pack;
-import java.util.stream.Stream;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.base.BaseFile;
 import io.quorate.node.replication.base.FileCopy;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
@@ -27,6 +26,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -224,7 +224,7 @@ public final class BaseKeeper {
                                 held.floor(),
                                 held.manifest().sweptOffset(),
                                 copy == null ? 0 : copy.lackingBytes(),
- copy != null && copy.isQueued(),
+                                copy != null && copy.isQueued(),
                                 partition.awaitsEntryAfter(),
                                 members.isHeldByMajority(),
                                 wantsAnswer));
@@ -401,7 +401,8 @@ public final class BaseKeeper {
         if (leading.trouble() != Obstacle.NONE || settings.isEmpty()) {
             return leading.trouble();
         }
-        if (!new Schedule(settings.get(), context.time().earliestMillis()).isSureOf(context.time().millis())) {
+        if (!new Schedule(settings.get(), context.time().earliestMillis())
+                .isSureOf(context.time().millis())) {
             return Obstacle.NO_TIME;
         }
         return absent().isEmpty() ? Obstacle.NONE : Obstacle.MEMBER_ABSENT;

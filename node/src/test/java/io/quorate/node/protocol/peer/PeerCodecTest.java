@@ -315,7 +315,8 @@ class PeerCodecTest {
     void bases() throws MalformedMessageException {
         Payload piece = Payload.wrap(new byte[] {1, 2, 3});
         for (PeerMessage.Repair message : List.of(
-                new PeerMessage.BaseStatus(GROUP, 1, new PeerMessage.BaseId(2, 3, 4, -5), 6, 7, 8, true, 9, true, false),
+                new PeerMessage.BaseStatus(
+                        GROUP, 1, new PeerMessage.BaseId(2, 3, 4, -5), 6, 7, 8, true, 9, true, false),
                 new PeerMessage.BaseRequest(GROUP, -1, "a.pack", 4096),
                 new PeerMessage.BasePiece(GROUP, -1, piece),
                 new PeerMessage.RepairSnapshotPiece(GROUP, 1, new EntryId(2, 3), 9, Payload.EMPTY, 3, 0, piece, 8))) {
