@@ -42,5 +42,5 @@ const progress = ({liveBytes, dirtyBytes, tombstones, lastSweepMs, removedBytes}
   {label: 'Live', value: bytes(liveBytes), note: 'kept by sweeps'},
   {label: 'Dirty', value: bytes(dirtyBytes), note: 'waits for a sweep'},
   {label: 'Tombstones', value: count(tombstones), note: 'of deleted keys'},
-  {label: 'Last sweep', value: lastSweepMs === '0' ? 'Never' : ago(now() - Number(lastSweepMs)), note: removedBytes !== '0' && `removed ${bytes(removedBytes)}`},
+  {label: 'Last sweep', value: lastSweepMs === '0' ? 'Never' : ago(now() - Number(lastSweepMs)), note: removedBytes === '0' ? undefined : `removed ${bytes(removedBytes)}`},
 ]);
