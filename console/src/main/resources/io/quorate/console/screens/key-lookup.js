@@ -58,6 +58,6 @@ function latest(topic) {
     const place = link(['records'], {topic: topic.name, partition, from: 'offset', offset: record.offset});
     return html`
       <p class="padded">At <a href=${place}>${topic.name}/${partition}@${record.offset}</a></p>
-      ${details(topic, {...record, partition}, content)}`;
+      ${details(topic, {timestampMs: '0', ...record, partition}, content)}`;
   });
 }
