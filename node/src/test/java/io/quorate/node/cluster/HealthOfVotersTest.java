@@ -83,6 +83,23 @@ class HealthOfVotersTest {
     }
 
     @Test
+    @DisplayName("is not healthy at any moment after a node has started that takes no part, because it alone was adopted")
+    void adoptedAlone() {
+        cluster.topic("orders");
+        VirtualNode adopted = cluster.node(2);
+        adopted.kill();
+        adopted.adopt();
+        adopted.start();
+        cluster.run(20);
+
+        for (int step = 0; step < 20; step++) {
+            String sentence = status().getSentence();
+            assertFalse(sentence.startsWith("healthy"), sentence);
+            cluster.run(50);
+        }
+    }
+
+    @Test
     @DisplayName("explains no outage while the only voter serves, and a move waits for a silent replica")
     void moveWaits() {
         cluster.create("orders", 1, 1, 0).value();

@@ -14,6 +14,7 @@ import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.log.NodeId;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Node;
+import io.quorate.v1.NodeStanding;
 import io.quorate.v1.NodeState;
 import java.util.ArrayList;
 import java.util.List;
@@ -225,10 +226,19 @@ final class Rounds {
                 unasked.add(id);
             } else if (!node.get().peers().takesPart(new NodeId(id))) {
                 silent.add(id);
-                unasked.add(id);
+                if (isKnownToWait(peer)) {
+                    unasked.add(id);
+                }
             } else {
                 awaited.add(id);
             }
+        }
+
+        /** Whether the view says why the peer takes no part. If it does not, only the peer's silence shows the problem. */
+        private static boolean isKnownToWait(Node peer) {
+            return !peer.getTrouble().isEmpty()
+                    || peer.getStanding() == NodeStanding.NODE_STANDING_ADDED
+                    || peer.getStanding() == NodeStanding.NODE_STANDING_LOST;
         }
 
         private void onAnswer(int from, Result<NodeReport> answer) {
