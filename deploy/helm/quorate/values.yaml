@@ -12,6 +12,8 @@ nodes: 3
 # How many nodes the cluster began with. 0: Helm remembers it. Set it if a program such as Argo CD applies the output of
 # `helm template`. Then also set adminSecret, and run `quorate cluster resize` after you raise nodes and before you lower it.
 founders: 0
+# true: an upgrade removes nodes even if the loss of one zone would then stop the cluster, as with four nodes in three zones.
+ignoreZones: false
 
 # zones: one pod on a worker, and the zones get equal numbers. workers: one pod on a worker. none: for trials on one worker.
 # The nodes learn their zones from Kubernetes 1.35 on, or in 1.34 with the feature gate PodTopologyLabelsAdmission.

@@ -119,7 +119,7 @@ spec:
           export QUORATE_CA_FILE=/etc/quorate/ca.crt QUORATE_USER="${admin%%:*}" QUORATE_PASSWORD="${admin#*:}"
           {{- end }}
           exec quorate cluster resize {{ .Values.nodes }} --peer '{{ include "quorate.host" (list . "{id}") }}:7500' \
-            --bootstrap {{ .Release.Name }}.{{ .Release.Namespace }}.svc
+            --bootstrap {{ .Release.Name }}.{{ .Release.Namespace }}.svc{{ if .Values.ignoreZones }} --ignore-zones{{ end }}
       volumeMounts:
         - {name: tmp, mountPath: /tmp}
         {{- if $secured }}

@@ -100,6 +100,19 @@ class ChartTest {
     }
 
     @Test
+    @DisplayName("lets a resize ignore the zones only on request")
+    void ignoreZones(@TempDir Path directory) {
+        // Only a cluster that is installed gets such a Job, so a copy of the chart renders its pod.
+        Path chart = directory.resolve("quorate");
+        Command.run("cp -rL deploy/helm/quorate '" + chart + "' && echo '{{ include \"quorate.resize\" . }}' >'" + chart
+                        + "/templates/resize.yaml'")
+                .succeeded();
+
+        assertFalse(template("log", chart, "nodes=4").succeeded().contains("--ignore-zones"));
+        assertTrue(template("log", chart, "ignoreZones=true").succeeded().contains(".svc --ignore-zones"));
+    }
+
+    @Test
     @DisplayName("asks cert-manager for an IP address of hosts as an address, and not as a name")
     void addresses() {
         JsonObject spec = render("tls.source=cert-manager,hosts={192.0.2.1,2001:db8::1,log.example}", "Certificate")
@@ -271,7 +284,11 @@ class ChartTest {
     }
 
     private static Command template(String release, String values) {
+        return template(release, Path.of("deploy/helm/quorate"), values);
+    }
+
+    private static Command template(String release, Path chart, String values) {
         return Command.run("'" + Programs.file("kubernetes/target/conda/bin/helm") + "' -n shop template " + release
-                + " deploy/helm/quorate --set image=quorate:test --set '" + values + "'");
+                + " '" + chart + "' --set image=quorate:test --set '" + values + "'");
     }
 }
