@@ -83,7 +83,8 @@ class HealthOfVotersTest {
     }
 
     @Test
-    @DisplayName("is not healthy at any moment after a node has started that takes no part, because it alone was adopted")
+    @DisplayName(
+            "is not healthy at any moment after a node has started that takes no part, because it alone was adopted")
     void adoptedAlone() {
         cluster.topic("orders");
         VirtualNode adopted = cluster.node(2);

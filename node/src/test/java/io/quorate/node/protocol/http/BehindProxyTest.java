@@ -8,7 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.protocol.http.SecuredNode.Visitor;
 import java.net.Socket;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -22,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class BehindProxyTest {
     private static final String FORWARDED_FOR = "X-Forwarded-For";
+    private static final int FREE_GUESSES = 10;
 
     @TempDir
     static Path directory;
@@ -43,8 +51,9 @@ class BehindProxyTest {
     void guesses() throws Exception {
         node.admin.post("/v1/users", "{'user': 'shop', 'password': 'the right one'}");
         Visitor proxy = node.visitor("");
-        String answer = "";
-        for (int guess = 0; guess < 90 && !answer.contains("too many"); guess++) {
+        List<Callable<HttpResponse<String>>> guesses = new ArrayList<>();
+        // Neither route exceeds the limit by itself.
+        for (int guess = 0; guess < FREE_GUESSES; guess++) {
             String[] headers = {
                 "Authorization",
                 basic("shop", "guess " + guess),
@@ -53,17 +62,21 @@ class BehindProxyTest {
                 FORWARDED_FOR,
                 "192.0.2.1, 10.1.1.1"
             };
-            answer = proxy.send("GET", "/v1/whoami", "", headers).body();
+            String[] ofConsole = {
+                "Authorization",
+                basic("shop", "another guess " + guess),
+                "Quorate-Console",
+                "1",
+                FORWARDED_FOR,
+                "192.0.2.1"
+            };
+            guesses.add(() -> proxy.send("GET", "/v1/whoami", "", headers));
+            guesses.add(() -> proxy.send("POST", "/v1/login", "", ofConsole));
         }
 
-        assertTrue(answer.contains("too many wrong passwords"), answer);
-        answer = "";
-        for (int guess = 0; guess < 9 && !answer.contains("too many"); guess++) {
-            answer = node.visitor(basic("shop", "another guess " + guess))
-                    .send("POST", "/v1/login", "", "Quorate-Console", "1", FORWARDED_FOR, "192.0.2.1")
-                    .body();
-        }
-        assertTrue(answer.contains("too many wrong passwords"), "the console's login shares the limit: " + answer);
+        List<String> answers = sendAtOnce(guesses);
+
+        assertTrue(answers.stream().anyMatch(answer -> answer.contains("too many wrong passwords")), answers::toString);
         assertEquals(
                 200,
                 node.visitor(basic("shop", "the right one"))
@@ -91,6 +104,20 @@ class BehindProxyTest {
 
             String answer = new String(socket.getInputStream().readAllBytes(), UTF_8);
             assertTrue(answer.startsWith("HTTP/1.1 400") && answer.contains("PROXY protocol"), answer);
+        }
+    }
+
+    /** One guess after the other would stay within the limit on a machine that takes a second for its hashes. */
+    private static List<String> sendAtOnce(List<Callable<HttpResponse<String>>> requests) throws Exception {
+        ExecutorService senders = Executors.newCachedThreadPool();
+        try {
+            List<String> answers = new ArrayList<>();
+            for (Future<HttpResponse<String>> answer : senders.invokeAll(requests)) {
+                answers.add(answer.get().body());
+            }
+            return answers;
+        } finally {
+            senders.shutdown();
         }
     }
 }
