@@ -21,6 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
 /** Changes the nodes of a real cluster with the command while the Java client writes. */
 @DisplayName("The members of a cluster of processes")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
+@Tag("scenarios")
 class MembersLiveTest {
     private static final Logger LOG = LoggerFactory.getLogger(MembersLiveTest.class);
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(60);

@@ -26,6 +26,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicNode;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.function.Executable;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The table of all that a node takes from outside, each late, missing, read-only and used up. In each cell the node
  * works, waits and says for what, or names cause and cure. Cells that need root are skipped without it.
  *
- * <p>{@code -Dsurroundings.rows=REGEX} runs only some rows.
+ * <p>{@code .ci/suite scenarios -Dtest=SurroundingsTest -Dsurroundings.rows=REGEX} runs only some rows.
  */
 @DisplayName("The surroundings of a node")
 class SurroundingsTest {
@@ -355,6 +356,7 @@ class SurroundingsTest {
     }
 
     @TestFactory
+    @Tag("scenarios")
     @DisplayName("may be late, missing, read-only or used up, and the node works, waits, or names cause and cure:")
     Stream<DynamicNode> cells() {
         Pattern wanted = Pattern.compile(System.getProperty("surroundings.rows", ""));

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +47,7 @@ class SoakTest {
     }
 
     @Test
+    @Tag("simulation")
     @DisplayName("runs its seeds in separate processes and prints a summary")
     void runsProcesses(@TempDir Path directory) throws IOException, InterruptedException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
