@@ -35,8 +35,8 @@ final class VirtualNode {
 
     /** One run of the process. Its pending tasks are dropped when it dies. */
     private final class NodeProcess implements EventLoop {
-        /** Cleared at the end. Otherwise a distant timer would keep the buffers of a dead process in memory. */
-        private final Map<Long, Runnable> timers = new TreeMap<>();
+        /** Cancelled at the end. Otherwise a distant timer would keep the buffers of a dead process in memory. */
+        private final Map<Long, Timer> timers = new TreeMap<>();
 
         private long timersPlanned;
         final VirtualTime time;
@@ -131,9 +131,11 @@ final class VirtualNode {
         @Override
         public Timer schedule(long delayNanos, Runnable task) {
             long number = timersPlanned++;
-            timers.put(number, task);
-            Runnable cancel =
-                    time.plan(delayNanos, whileAlive(() -> timers.remove(number).run()));
+            Runnable cancel = time.plan(delayNanos, whileAlive(() -> {
+                timers.remove(number);
+                task.run();
+            }));
+            timers.put(number, cancel::run);
             return () -> {
                 cancel.run();
                 timers.remove(number);
@@ -374,7 +376,7 @@ final class VirtualNode {
 
     private void end() {
         process.alive = false;
-        process.timers.clear();
+        process.timers.values().forEach(EventLoop.Timer::cancel);
         process = null;
         runtime = null;
         network.died(id());

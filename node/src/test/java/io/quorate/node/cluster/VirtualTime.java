@@ -9,8 +9,9 @@ final class VirtualTime implements Clock {
     private static final class Event implements Comparable<Event> {
         final long atNanos;
         final long number;
-        final Runnable task;
-        boolean cancelled;
+
+        /** Null once it is cancelled. */
+        Runnable task;
 
         Event(long atNanos, long number, Runnable task) {
             this.atNanos = atNanos;
@@ -32,7 +33,7 @@ final class VirtualTime implements Clock {
     Runnable plan(long delayNanos, Runnable task) {
         Event event = new Event(nowNanos + Math.max(0, delayNanos), planned++, task);
         events.add(event);
-        return () -> event.cancelled = true;
+        return () -> event.task = null;
     }
 
     /** Runs the next event, if it is due by {@code untilNanos}. */
@@ -43,7 +44,7 @@ final class VirtualTime implements Clock {
         }
         Event event = events.poll();
         nowNanos = Math.max(nowNanos, event.atNanos);
-        if (!event.cancelled) {
+        if (event.task != null) {
             event.task.run();
         }
         return true;
