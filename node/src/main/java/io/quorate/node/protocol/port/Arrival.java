@@ -111,7 +111,7 @@ final class Arrival extends ChannelDuplexHandler {
         } else if (port.takesPlainText(connection)) {
             enter(Optional.empty());
         } else {
-            port.failed(connection, "it came in plain text, but tls.mode is require");
+            failed("it came in plain text, but tls.mode is require");
             if (refusePlainText.isPresent()) {
                 refusePlainText.get().run();
                 connection.pipeline().remove(this);
@@ -126,7 +126,7 @@ final class Arrival extends ChannelDuplexHandler {
 
     private void drop(ChannelHandlerContext context, String why) {
         state = State.REFUSED;
-        port.failed(connection, why);
+        failed(why);
         context.close();
     }
 
@@ -160,13 +160,13 @@ final class Arrival extends ChannelDuplexHandler {
 
     private void finish(SslHandler tls, @Nullable Throwable failure) {
         if (failure != null) {
-            port.failed(RefusedHandshake.failed(connection.remoteAddress(), failure));
+            failed(RefusedHandshake.failed(connection.remoteAddress(), failure));
             return;
         }
         SSLSession session = tls.engine().getSession();
         if (port.hasExpired(session)) {
             state = State.REFUSED;
-            port.failed(RefusedHandshake.outdated(connection.remoteAddress(), session, "its certificate has expired"));
+            failed(RefusedHandshake.outdated(connection.remoteAddress(), session, "its certificate has expired"));
             connection.close();
         } else {
             enter(Optional.of(session));
@@ -181,5 +181,14 @@ final class Arrival extends ChannelDuplexHandler {
         } else {
             state = State.REFUSED;
         }
+    }
+
+    private void failed(String why) {
+        failed(new RefusedHandshake(connection.remoteAddress(), why, Optional.empty()));
+    }
+
+    /** Kafka's connections share the limits of the client port, but came to another address. */
+    private void failed(RefusedHandshake handshake) {
+        port.failed(forGrpc ? port.name() : "Kafka", handshake);
     }
 }

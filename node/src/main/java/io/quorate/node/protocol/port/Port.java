@@ -200,14 +200,6 @@ public final class Port {
         audit = log;
     }
 
-    void failed(Channel connection, String why) {
-        failed(new RefusedHandshake(connection.remoteAddress(), why, Optional.empty()));
-    }
-
-    void failed(RefusedHandshake handshake) {
-        failed(name(), handshake);
-    }
-
     /** Counts, logs and audits a refusal, also one of another port of this process. */
     public void failed(String port, RefusedHandshake handshake) {
         synchronized (this) {
@@ -231,7 +223,7 @@ public final class Port {
         }
     }
 
-    private String name() {
+    String name() {
         return forPeers ? "peer" : "client";
     }
 
