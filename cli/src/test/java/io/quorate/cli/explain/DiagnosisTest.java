@@ -75,6 +75,12 @@ class DiagnosisTest {
                         List.of(Cause.NODE_LOST_ITS_DISK),
                         List.of("node 3 has lost its disk", "quorate node readmit 3")),
                 new Case(
+                        "a node has lost its disk, and the leader has waited for it ever since",
+                        new World().lostDisk(3).follower(3, 89, 60_000, 20, false),
+                        How.DEGRADED,
+                        List.of(Cause.NODE_LOST_ITS_DISK),
+                        List.of("quorate node readmit 3")),
+                new Case(
                         "no quorum: one node is down and another has lost its disk",
                         new World().down(2).lostDisk(3),
                         How.OUTAGE,

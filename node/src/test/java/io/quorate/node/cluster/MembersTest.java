@@ -289,6 +289,10 @@ class MembersTest {
         cluster.node(3).loseDisk();
         cluster.node(3).start();
         cluster.await("the loss to be seen", () -> standing(cluster, 3) == ClusterView.Standing.LOST);
+        String added = cluster.change(new ClusterChange.AddNode(3, "peer-3:75"))
+                .refusal()
+                .message();
+        assertTrue(added.contains("has lost its disk") && added.contains("quorate node readmit 3"), added);
 
         cluster.change(new ClusterChange.ReadmitNode(3)).value();
 

@@ -158,7 +158,8 @@ public final class Admission implements Candidacy {
         }
         if (joins) {
             return "node " + self.value() + " waits to join; `quorate node add " + self.value()
-                    + "=HOST:PORT` allows that; only for a new cluster, run `quorate cluster init "
+                    + "=HOST:PORT` allows that, or `quorate node readmit " + self.value()
+                    + "` if it has lost its disk; only for a new cluster, run `quorate cluster init "
                     + DirectoryAdvice.word(directory) + "` on its machine";
         }
         if (areTooMany()) {

@@ -136,8 +136,8 @@ final class LeaderDiagnosis {
 
     private void addLag(Group leader) {
         for (FollowerProgress follower : leader.getFollowersList()) {
-            if (follower.hasLaggingMs() && follower.getLaggingMs() >= LAG_MILLIS) {
-                int node = follower.getNodeId();
+            int node = follower.getNodeId();
+            if (follower.hasLaggingMs() && follower.getLaggingMs() >= LAG_MILLIS && !partition.hasLostItsDisk(node)) {
                 String bytes = follower.hasLagBytes() ? " (about " + size(follower.getLagBytes()) + ")" : "";
                 String lag = PartitionEvidence.isUnknown(follower)
                         ? " has confirmed no entry to this leader, which has waited for "

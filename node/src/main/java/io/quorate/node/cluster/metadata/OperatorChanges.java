@@ -157,6 +157,19 @@ final class OperatorChanges {
         if (node.isEmpty()) {
             return;
         }
+        Optional<NodeRecord> member =
+                Optional.ofNullable(registry.nodes().get(node.get())).filter(record -> record.state() == State.ACTIVE);
+        if (member.isPresent()
+                && asking.apply(node.get())
+                        .filter(disk -> disk != member.get().incarnation())
+                        .isPresent()) {
+            request.refuse(
+                    Reason.CHANGE_REFUSED,
+                    add.nodeId(),
+                    "node " + add.nodeId() + " is a member that has lost its disk: "
+                            + DirectoryAdvice.afterLostDisk(add.nodeId()));
+            return;
+        }
         if (registry.nodes().get(node.get()) == null
                 && reconciler.nodesOfMembers().contains(node.get())) {
             request.refuse(
@@ -176,7 +189,10 @@ final class OperatorChanges {
         }
         propose(
                 new Change.AddNode(node.get(), add.peerAddress()),
-                "node " + add.nodeId() + " may join; start it with node.join on an empty directory",
+                "node " + add.nodeId()
+                        + (member.isPresent()
+                                ? " is a member already"
+                                : " may join; start it with node.join on an empty directory"),
                 request);
     }
 
