@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The error of a command. It is printed as {@code error[REASON]: message} and {@code hint: ...}. */
 public final class CliException extends RuntimeException {
-    public static final String NO_NODE_HINT = "is the cluster running? quorate dev starts one here, --bootstrap names"
-            + " another. A port-forward ends with its pod";
+    public static final String NO_NODE_HINT =
+            "is the cluster running? Check its address: --bootstrap or a context names"
+                    + " it, and quorate dev starts one here. A port-forward ends with its pod";
 
     private static final long serialVersionUID = 1L;
 

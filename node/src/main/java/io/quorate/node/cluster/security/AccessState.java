@@ -287,7 +287,8 @@ public final class AccessState {
 
     private Result<Integer> create(AccessChange.CreateUser create) {
         if (user(create.user()).isPresent()) {
-            return refused("user \"" + create.user() + "\" exists already")
+            return refused("user \"" + create.user() + "\" exists already; `quorate user set " + create.user()
+                            + " --generate-password` gives it a new password")
                     .mapRefusal(refusal -> refusal.with("user", create.user()));
         }
         User user = create.withId(lastUserId + 1);

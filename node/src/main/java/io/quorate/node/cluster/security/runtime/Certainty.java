@@ -11,7 +11,7 @@ enum Certainty {
     NOT_ADMITTED("it is not admitted to the cluster yet; its log says why"),
     NOT_CONFIRMED("it has not learnt the users and rights since its start; that needs a majority of the voters"),
     AWAITS_ADMINISTRATOR(
-            "the first administrator does not exist yet; that needs all nodes, with a release that has users"),
+            "the first administrator does not exist yet; it is created a moment after all nodes run a release that has users"),
     STALE("it cannot confirm that its users and rights are current; that needs a majority of the voters"),
     CURRENT("");
 
