@@ -11,6 +11,7 @@ import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,6 +30,9 @@ final class GroupReader {
     private final boolean commitsGeneration;
 
     private final Set<Payload> processed = new LinkedHashSet<>();
+
+    /** The first kept batch, each time that the group began at it. */
+    private final List<StoredBatch> starts = new ArrayList<>();
 
     GroupReader(UncheckedCluster cluster, PartitionClients clients) {
         this.cluster = cluster;
@@ -50,6 +54,9 @@ final class GroupReader {
                         read(new ReadSpec.From.Earliest());
                     } else if (result instanceof Result.Ok<List<StoredBatch>> entries
                             && !entries.value().isEmpty()) {
+                        if (from instanceof ReadSpec.From.Earliest) {
+                            starts.add(entries.value().get(0));
+                        }
                         entries.value().forEach(entry -> processed.add(entry.payload()));
                         commit(entries.value().get(entries.value().size() - 1));
                     }
@@ -85,11 +92,20 @@ final class GroupReader {
         cluster.atAll(node -> node.groups().ifOkOrElse(groups -> request.accept(groups.kafkaOffsets()), refusal -> {}));
     }
 
+    /** A restore brings back a record if it loses the trim. The group has passed that record rightly. */
+    private boolean wasTrimmed(StoredBatch batch) {
+        return starts.stream()
+                .anyMatch(first -> batch.baseOffset() < first.baseOffset() && batch.generation() <= first.generation());
+    }
+
     /** @param log read after the offset was fetched */
     void check(long committed, List<StoredBatch> log) {
         for (StoredBatch entry : log) {
             Violation.require(
-                    entry.baseOffset() >= committed || processed.contains(entry.payload()) || LossMarker.isOne(entry),
+                    entry.baseOffset() >= committed
+                            || processed.contains(entry.payload())
+                            || wasTrimmed(entry)
+                            || LossMarker.isOne(entry),
                     Invariant.EVERY_RECORD_IS_CONSUMED,
                     "the group of %s has the offset %d, but has not processed the record at %d",
                     clients.partition(),
