@@ -599,6 +599,9 @@ public record ClusterSnapshot(
             boolean heard = live.contains(claim.leaderId())
                     || partition.getLeavingList().contains(claim.leaderId())
                             && states.getOrDefault(claim.leaderId(), State.DOWN).isHeard();
+            Voters voters = Voters.of(partition, replicas, voting, takesPart);
+            // Only the leader knows how far a move has come, and it resigns if it lacks a majority.
+            boolean areVotersUnknown = partition.getLeavingCount() > 0 && states.get(claim.leaderId()) == State.SILENT;
             return new GroupView(
                     topic,
                     partition.getPartition(),
@@ -607,7 +610,7 @@ public record ClusterSnapshot(
                     List.copyOf(replicas),
                     wanted,
                     live,
-                    Voters.of(partition, replicas, voting, takesPart),
+                    areVotersUnknown ? new Voters(voters.able(), voters.able()) : voters,
                     failures,
                     quarantined,
                     leaderMark.isPresent() ? leaderMark : highestMark,

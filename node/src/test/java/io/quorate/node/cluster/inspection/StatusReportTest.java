@@ -430,6 +430,27 @@ class StatusReportTest {
     }
 
     @Test
+    @DisplayName(
+            "claims no outage if the report of a moving partition's leader is lost, since only that names the voters")
+    void moveWithoutReportOfLeader() {
+        cluster(1);
+        view(1).getTopicsBuilder(0)
+                .getPartitionsBuilder(0)
+                .setLeaderId(2)
+                .clearReplicas()
+                .addReplicas(3)
+                .addJoining(3)
+                .addAllLeaving(List.of(2, 3));
+        view(1).getNodesBuilder(2).setState(NodeState.NODE_STATE_DOWN);
+        reports.keySet().retainAll(List.of(1));
+        silent.addAll(List.of(2, 3));
+
+        String sentence = status().getSentence();
+
+        assertTrue(sentence.startsWith("degraded") && sentence.contains("orders/0"), sentence);
+    }
+
+    @Test
     @DisplayName("merges the partitions again only after a node, a leader or a replica has changed")
     void cached() {
         cluster(2);
