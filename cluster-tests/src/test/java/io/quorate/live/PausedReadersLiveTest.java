@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -30,6 +31,7 @@ import org.slf4j.LoggerFactory;
 /** Runs one node with the shipped limits for heap and direct memory. */
 @DisplayName("Thousands of readers that pause")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
+@Tag("scenarios")
 class PausedReadersLiveTest {
     private static final Logger LOG = LoggerFactory.getLogger(PausedReadersLiveTest.class);
 

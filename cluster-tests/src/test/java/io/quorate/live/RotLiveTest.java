@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Damages a byte in a file of a real process. */
 @DisplayName("A process whose disk has rotted")
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
+@Tag("scenarios")
 class RotLiveTest {
     private static final long RECORDS = 200_000;
 

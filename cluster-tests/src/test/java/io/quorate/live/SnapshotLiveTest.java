@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** RF-24 and promise P2 with whole processes. */
 @DisplayName("A process that comes back after its peers have deleted the entries that it lacks")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Tag("scenarios")
 class SnapshotLiveTest {
     private static final long RECORDS_PER_STEP = 10_000;
     private static final Map<String, String> SMALL_SEGMENTS = Map.of(

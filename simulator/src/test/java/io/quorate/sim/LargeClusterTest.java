@@ -11,11 +11,13 @@ import java.lang.management.ManagementFactory;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 @DisplayName("A cluster with learners")
+@Tag("simulation")
 class LargeClusterTest {
     /** @param idleAllocatedBytes shows work on groups that causes no message */
     private record Costs(Traffic idle, long idleAllocatedBytes, Traffic loss) {

@@ -15,13 +15,15 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code -Doperator.seeds=1000} runs more seeds, from {@code -Doperator.first} on. A single seed prints its timeline. */
 @DisplayName("A simulated cluster whose operator runs any command at any time")
 class OperatorRunTest {
     private static final long FIRST = Long.getLong("operator.first", 1);
-    private static final int SEEDS = Integer.getInteger("operator.seeds", 60);
+    private static final int SEEDS = Integer.getInteger("operator.seeds", 6);
+    private static final int SEEDS_OF_SUITE = 60;
 
     @Test
     @DisplayName("keeps one history, tells its readers of each break, states its health truly, and serves again")
@@ -29,21 +31,32 @@ class OperatorRunTest {
         if (SEEDS == 1) {
             System.out.println(OperatorRun.describe(FIRST));
         }
-        Sightings sightings = new Sightings();
+        runAll(SEEDS);
+    }
 
-        assertAll(LongStream.range(FIRST, FIRST + SEEDS)
-                .mapToObj(seed -> () -> sightings.add(run(seed).sightings())));
-
-        Set<RareState> neverMet = EnumSet.allOf(RareState.class);
-        neverMet.removeIf(state -> SEEDS < state.surelyMetBy() || !state.needsOperator());
-        neverMet.removeAll(sightings.counts().keySet());
-        assertTrue(neverMet.isEmpty(), () -> "no seed reached " + neverMet + ", but only " + sightings);
+    @Test
+    @Tag("simulation")
+    @DisplayName("does so with enough seeds to reach the rare states")
+    void reachesRareStates() {
+        runAll(SEEDS_OF_SUITE);
     }
 
     @Test
     @DisplayName("does the same again from the same seed")
     void repeats() {
         assertEquals(run(FIRST).traceHash(), run(FIRST).traceHash());
+    }
+
+    private static void runAll(int seeds) {
+        Sightings sightings = new Sightings();
+
+        assertAll(LongStream.range(FIRST, FIRST + seeds)
+                .mapToObj(seed -> () -> sightings.add(run(seed).sightings())));
+
+        Set<RareState> neverMet = EnumSet.allOf(RareState.class);
+        neverMet.removeIf(state -> seeds < state.surelyMetBy() || !state.needsOperator());
+        neverMet.removeAll(sightings.counts().keySet());
+        assertTrue(neverMet.isEmpty(), () -> "no seed reached " + neverMet + ", but only " + sightings);
     }
 
     private static SimulationReport run(long seed) {

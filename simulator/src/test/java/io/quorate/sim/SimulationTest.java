@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -38,7 +39,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @DisplayName("A simulated cluster")
 class SimulationTest {
     private static final long FIRST_SEED = Long.getLong("sim.first", 1);
-    private static final int SEEDS = Integer.getInteger("sim.seeds", 200);
+    private static final int SEEDS = Integer.getInteger("sim.seeds", 12);
+    private static final int SEEDS_OF_SUITE = 200;
 
     @Test
     @DisplayName("keeps every invariant under random faults, and converges after they end")
@@ -51,13 +53,24 @@ class SimulationTest {
             System.out.println(Simulation.run(Long.decode(seed)));
             return;
         }
+        run(SEEDS);
+    }
+
+    @Test
+    @Tag("simulation")
+    @DisplayName("does so with enough seeds to reach the rare states")
+    void reachesRareStates() throws InterruptedException {
+        run(SEEDS_OF_SUITE);
+    }
+
+    private static void run(int seeds) throws InterruptedException {
         Sightings sightings = new Sightings();
         long virtualMillis = 0;
         long events = 0;
         long acknowledged = 0;
         long slowestConvergenceMillis = 0;
         long startNanos = System.nanoTime();
-        for (Future<SimulationReport> run : runAll()) {
+        for (Future<SimulationReport> run : runAll(seeds)) {
             SimulationReport report = resultOf(run);
             sightings.add(report.sightings());
             virtualMillis += report.virtualMillis();
@@ -69,7 +82,7 @@ class SimulationTest {
                 "%d seeds, %d s of virtual time in %d s on %d processors, %d events, %d batches acknowledged, slowest"
                         + " convergence %d ms%n"
                         + "rare states: %s%n",
-                SEEDS,
+                seeds,
                 virtualMillis / 1000,
                 (System.nanoTime() - startNanos) / 1_000_000_000,
                 Runtime.getRuntime().availableProcessors(),
@@ -78,19 +91,19 @@ class SimulationTest {
                 slowestConvergenceMillis,
                 sightings);
         Set<RareState> neverMet = EnumSet.allOf(RareState.class);
-        neverMet.removeIf(state -> SEEDS < state.surelyMetBy() || state.needsOperator());
+        neverMet.removeIf(state -> seeds < state.surelyMetBy() || state.needsOperator());
         neverMet.removeAll(sightings.counts().keySet());
         assertTrue(
                 neverMet.isEmpty(), () -> "no seed reached " + neverMet + ": the simulator does not test these states");
     }
 
     /** Runs the seeds with one thread per processor, since runs share nothing. Returns them in order. */
-    private static List<Future<SimulationReport>> runAll() throws InterruptedException {
+    private static List<Future<SimulationReport>> runAll(int seeds) throws InterruptedException {
         ExecutorService threads =
                 Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors());
         try {
             List<Callable<SimulationReport>> runs = new ArrayList<>();
-            for (long next = FIRST_SEED; next < FIRST_SEED + SEEDS; next++) {
+            for (long next = FIRST_SEED; next < FIRST_SEED + seeds; next++) {
                 long seed = next;
                 runs.add(() -> Simulation.run(seed));
             }
