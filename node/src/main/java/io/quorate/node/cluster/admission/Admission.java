@@ -158,9 +158,9 @@ public final class Admission implements Candidacy {
         }
         if (joins) {
             return "node " + self.value() + " waits to join; `quorate node add " + self.value()
-                    + "=HOST:PORT` allows that, or `quorate node readmit " + self.value()
-                    + "` if it has lost its disk; only for a new cluster, run `quorate cluster init "
-                    + DirectoryAdvice.word(directory) + "` on its machine";
+                    + "=HOST:PORT` allows that; if it has lost its disk, `quorate cluster status` soon names the cure;"
+                    + " only for a new cluster, run `quorate cluster init " + DirectoryAdvice.word(directory)
+                    + "` on its machine";
         }
         if (areTooMany()) {
             return "node " + self.value() + " founds no cluster, because cluster.nodes lists " + founders.size()

@@ -288,7 +288,7 @@ public final class AccessState {
     private Result<Integer> create(AccessChange.CreateUser create) {
         if (user(create.user()).isPresent()) {
             return refused("user \"" + create.user() + "\" exists already; `quorate user set " + create.user()
-                            + " --generate-password` gives it a new password")
+                            + " --generate-password` replaces its password")
                     .mapRefusal(refusal -> refusal.with("user", create.user()));
         }
         User user = create.withId(lastUserId + 1);
