@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -43,6 +44,7 @@ import org.slf4j.LoggerFactory;
 /** Kills, freezes and restarts real processes while the Java client writes. */
 @DisplayName("A cluster of three processes")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Tag("scenarios")
 class FailoverLiveTest {
     private static final Logger LOG = LoggerFactory.getLogger(FailoverLiveTest.class);
     private static final int KILLS = 5;

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayName("Reads of any replica of a cluster of processes")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @ExtendWith(FourIoLoops.class)
+@Tag("scenarios")
 class ReplicaReadLiveTest {
     private static final long RECORDS_PER_STEP = 5_000;
 
