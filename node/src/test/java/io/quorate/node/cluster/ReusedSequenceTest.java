@@ -18,9 +18,11 @@ import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.Compression;
 import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordHeader;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -117,6 +119,34 @@ class ReusedSequenceTest {
         assertFalse(retry.isAnswered());
         cluster.await("answers", next::isAnswered);
         assertTrue(retry.duplicate);
+    }
+
+    @Test
+    @DisplayName(
+            "shares its reads of the disk with the other retries, so clients that give up and return pile up no work")
+    void manyRetries() {
+        List<Payload> window = IntStream.range(0, 5)
+                .mapToObj(sequence -> batch(PRODUCER + 1, 0, sequence, "r" + sequence))
+                .toList();
+        window.forEach(batch -> cluster.append(orders, batch));
+        withOriginalIn(Place.DISK);
+        VirtualNode leader = cluster.leader(orders);
+        long before = leader.readTasks();
+
+        List<VirtualCluster.Append> retries = new ArrayList<>();
+        for (int session = 0; session < 20; session++) {
+            AppendTarget target = target(leader, orders);
+            window.forEach(batch -> retries.add(send(target, batch)));
+        }
+        VirtualCluster.Append changed = send(target(leader, orders), batch(PRODUCER + 1, 0, 3, "other"));
+        cluster.await("answers", changed::isAnswered);
+
+        for (int at = 0; at < retries.size(); at++) {
+            assertTrue(retries.get(at).duplicate, retries.get(at)::toString);
+            assertEquals(at % window.size(), retries.get(at).baseOffset);
+        }
+        assertFalse(changed.duplicate, changed::toString);
+        assertTrue(leader.readTasks() - before <= 3, leader.readTasks() - before + " reads");
     }
 
     @Test

@@ -53,6 +53,7 @@ final class VirtualNode {
         boolean alive = true;
         boolean diskHangs;
         boolean flushesAtOnce;
+        int readTasks;
         int backgroundTasks;
         int heldFrom = Integer.MAX_VALUE;
         long nanosPerOperation;
@@ -109,6 +110,11 @@ final class VirtualNode {
             submittedByFlush = null;
             diskBusyUntil = time.nanoTime() + tookNanos;
             submitted.forEach(executor(tookNanos)::execute);
+        }
+
+        void read(Runnable task) {
+            readTasks++;
+            executor(READ_NANOS).execute(task);
         }
 
         void background(Runnable task) {
@@ -215,6 +221,11 @@ final class VirtualNode {
                 && process.sources.metadata().view().role() == ClusterView.ReplicaRole.LEADER;
     }
 
+    /** The number of tasks that the process has given to its read thread. */
+    int readTasks() {
+        return process.readTasks;
+    }
+
     EventLoop loop() {
         return process;
     }
@@ -238,7 +249,7 @@ final class VirtualNode {
                         seenDisk.apply(disk),
                         Path.of("/data"),
                         process::flush,
-                        process.executor(READ_NANOS),
+                        process::read,
                         process::background,
                         network.transport(id(), process),
                         prng.split(),

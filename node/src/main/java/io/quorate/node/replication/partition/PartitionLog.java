@@ -201,14 +201,25 @@ public class PartitionLog {
                 fault -> refuse(fault, answer));
     }
 
-    /** Like {@link #scan}, for the one batch that was appended with this offset, whatever readers get of it. */
+    /**
+     * Like {@link #scan}, for the batches as they were appended, whatever readers get of them.
+     *
+     * @param maxBytes 0 for only the batch that has the offset
+     */
     <T> boolean scanAppended(
-            long offset, Runnable onTurn, Function<StoredBatch, Result<T>> work, Consumer<Result<T>> answer) {
+            long offset,
+            int maxBytes,
+            Runnable onTurn,
+            Function<List<StoredBatch>, Result<T>> work,
+            Consumer<Result<T>> answer) {
         return inTurn(
                 new Place(offset),
-                0,
+                maxBytes,
                 onTurn,
-                entries -> work.apply(batchOf(entries.get(0))),
+                entries -> work.apply(entries.stream()
+                        .filter(entry -> entry.type() == EntryType.RECORDS)
+                        .map(PartitionLog::batchOf)
+                        .toList()),
                 answer,
                 fault -> refuse(fault, answer));
     }

@@ -10,6 +10,9 @@ import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -17,7 +20,11 @@ import java.util.function.Consumer;
  * a lost answer, as KafkaJS does. To call those a duplicate would acknowledge records that are not stored.
  *
  * <p>Timestamps and encoding do not count, since some clients encode each attempt anew. A trimmed original cannot be
- * compared, so its retry is believed. Event loop only; the read thread reads and decodes, one batch at a time.
+ * compared, so its retry is believed. Event loop only; the read thread reads and decodes.
+ *
+ * <p>All later appends wait for a comparison, and clients that wait too long send their retries again. So the retries
+ * that have gathered are compared in one round, in which each original is read once. With a read for each retry, a
+ * slow disk would never catch up.
  */
 final class RetryCheck {
     private record Retry(Payload batch, long baseOffset, int count, Consumer<Result<Boolean>> answer) {}
@@ -26,6 +33,10 @@ final class RetryCheck {
     private final PartitionLog log;
     private final Runnable step = this::step;
     private final ArrayDeque<Retry> waiting = new ArrayDeque<>(0);
+
+    /** The rest of the present round, by offset. */
+    private final ArrayDeque<Retry> round = new ArrayDeque<>(0);
+
     private boolean comparing;
 
     RetryCheck(PartitionReplica partition) {
@@ -51,34 +62,70 @@ final class RetryCheck {
     void abandon() {
         log.forget(step);
         waiting.clear();
+        round.clear();
     }
 
-    /** Goes on as far as the originals are applied. Until then they could be cut from the log while they are read. */
     void step() {
-        while (!comparing
-                && !waiting.isEmpty()
-                && waiting.element().baseOffset() < partition.machine().nextOffset()) {
-            Retry retry = waiting.element();
+        while (!comparing && (!round.isEmpty() || beginRound())) {
+            Retry retry = round.element();
             if (retry.baseOffset() + retry.count() <= log.startOffset()) {
-                waiting.remove().answer().accept(new Result.Ok<>(true));
+                round.remove().answer().accept(new Result.Ok<>(true));
             } else if (partition.replica().isBeingReplaced()) {
-                waiting.remove().answer().accept(new Result.Refused<>(PartitionRefusals.catchingUp(partition.name())));
-            } else if (begin(retry)) {
-                waiting.remove();
-            } else {
+                round.remove().answer().accept(new Result.Refused<>(PartitionRefusals.catchingUp(partition.name())));
+            } else if (!readFrom(Math.max(retry.baseOffset(), log.startOffset()))) {
                 return;
             }
         }
     }
 
-    private boolean begin(Retry retry) {
-        long kept = Math.max(retry.baseOffset(), log.startOffset());
-        comparing = log.scanAppended(kept, step, original -> compare(retry, original), same -> {
+    /** Takes retries as far as their originals are applied. Until then those could be cut from the log while they are read. */
+    private boolean beginRound() {
+        if (!isNextApplied()) {
+            return false;
+        }
+        List<Retry> applied = new ArrayList<>();
+        while (isNextApplied()) {
+            applied.add(waiting.remove());
+        }
+        applied.sort(Comparator.comparingLong(Retry::baseOffset));
+        return round.addAll(applied);
+    }
+
+    private boolean isNextApplied() {
+        return !waiting.isEmpty()
+                && waiting.element().baseOffset() < partition.machine().nextOffset();
+    }
+
+    private boolean readFrom(long offset) {
+        List<Retry> asked = List.copyOf(round);
+        int maxBytes = asked.size() == 1 ? 0 : PartitionLog.CHUNK_BYTES;
+        comparing = log.scanAppended(offset, maxBytes, step, originals -> compare(asked, originals), compared -> {
+            compared.ifOkOrElse(
+                    verdicts -> answer(asked, verdicts), fault -> answer(asked, List.of(new Result.Refused<>(fault))));
             comparing = false;
-            retry.answer().accept(same);
             step();
         });
         return comparing;
+    }
+
+    private void answer(List<Retry> asked, List<Result<Boolean>> verdicts) {
+        for (int at = 0; at < verdicts.size(); at++) {
+            // No round begins during a read, so this is the same retry, or the round was abandoned.
+            round.poll();
+            asked.get(at).answer().accept(verdicts.get(at));
+        }
+    }
+
+    /** Returns the verdicts on the first retries, as far as the originals reach. */
+    private static Result<List<Result<Boolean>>> compare(List<Retry> retries, List<StoredBatch> originals) {
+        List<Result<Boolean>> verdicts = new ArrayList<>();
+        for (StoredBatch original : originals) {
+            while (verdicts.size() < retries.size()
+                    && retries.get(verdicts.size()).baseOffset() < original.nextOffset()) {
+                verdicts.add(compare(retries.get(verdicts.size()), original));
+            }
+        }
+        return new Result.Ok<>(verdicts);
     }
 
     /** Runs on the read thread, where an exception would fail the replica. */
