@@ -76,11 +76,18 @@ final class VoterChecker implements ReplicaObserver {
         }
         Violation.require(
                 hasMajority(next.voters(), node -> faults.sickMillis(node) < NOTICED_WITHIN_MILLIS)
-                        || !hasMajority(next.outgoing(), node -> !faults.isSick(node)),
+                        || !hasMajority(next.outgoing(), node -> !faults.isSick(node) && reachesLeader(node, groupId)),
                 Invariant.CHANGE_KEEPS_A_MAJORITY,
                 "group %d worked, and now needs sick replicas: %s",
                 groupId,
                 MemberId.readable(next));
+    }
+
+    private boolean reachesLeader(UncheckedNode node, long groupId) {
+        return cluster.leaderOf(groupId).stream()
+                .map(leader -> cluster.nodeOf(leader.raft().self()).id())
+                .allMatch(leader ->
+                        cluster.network.isOpen(node.id(), leader));
     }
 
     private boolean hasMajority(List<NodeId> voters, Predicate<UncheckedNode> works) {
