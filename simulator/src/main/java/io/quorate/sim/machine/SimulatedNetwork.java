@@ -190,10 +190,15 @@ public final class SimulatedNetwork {
         return endpoint != null && endpoint.slowDisks.getOrDefault(new NodeId(peer), false);
     }
 
-    /** Whether that holds for all peers that the process has heard from. */
+    /**
+     * Whether that holds for all peers that the process has heard from, and did before the present turn of its loop. A
+     * replica reports a decision at the end of the turn, so it may have made it before such a status.
+     */
     boolean hasHeardOnlyOfSlowDisks(int node) {
         Endpoint endpoint = endpoints[node];
-        return endpoint != null && !endpoint.slowDisks.containsValue(false);
+        return endpoint != null
+                && !endpoint.slowDisks.containsValue(false)
+                && endpoint.slowHeardNanos < endpoint.lastArrivalNanos;
     }
 
     public long messagesSent() {
@@ -350,6 +355,11 @@ public final class SimulatedNetwork {
         private final Map<NodeId, Integer> processes = new TreeMap<>();
 
         private final Map<NodeId, Boolean> slowDisks = new TreeMap<>();
+
+        /** When the loop last took a status that turned a disk slow, and when its latest message had arrived. */
+        private long slowHeardNanos = -1;
+
+        private long lastArrivalNanos;
         private @Nullable Receiver receiver;
         private boolean closed;
 
@@ -398,8 +408,13 @@ public final class SimulatedNetwork {
         }
 
         private void deliver(NodeId from, PeerMessage message) {
+            long arrivalNanos = time.nowNanos();
             onLoop(node -> {
+                lastArrivalNanos = arrivalNanos;
                 if (message instanceof PeerMessage.Status status) {
+                    if (status.diskStalled() && !slowDisks.getOrDefault(from, false)) {
+                        slowHeardNanos = time.nowNanos();
+                    }
                     slowDisks.put(from, status.diskStalled());
                 } else {
                     slowDisks.putIfAbsent(from, false);

@@ -86,8 +86,7 @@ final class VoterChecker implements ReplicaObserver {
     private boolean reachesLeader(UncheckedNode node, long groupId) {
         return cluster.leaderOf(groupId).stream()
                 .map(leader -> cluster.nodeOf(leader.raft().self()).id())
-                .allMatch(leader ->
-                        cluster.network.isOpen(node.id(), leader));
+                .allMatch(leader -> cluster.network.isOpen(node.id(), leader));
     }
 
     private boolean hasMajority(List<NodeId> voters, Predicate<UncheckedNode> works) {
