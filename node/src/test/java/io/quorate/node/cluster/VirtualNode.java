@@ -35,8 +35,8 @@ final class VirtualNode {
 
     /** One run of the process. Its pending tasks are dropped when it dies. */
     private final class NodeProcess implements EventLoop {
-        /** Cleared at the end. Otherwise a distant timer would keep the buffers of a dead process in memory. */
-        private final Map<Long, Runnable> timers = new TreeMap<>();
+        /** Cancelled at the end. Otherwise a distant timer would keep the buffers of a dead process in memory. */
+        private final Map<Long, Timer> timers = new TreeMap<>();
 
         private long timersPlanned;
         final VirtualTime time;
@@ -53,6 +53,7 @@ final class VirtualNode {
         boolean alive = true;
         boolean diskHangs;
         boolean flushesAtOnce;
+        int readTasks;
         int backgroundTasks;
         int heldFrom = Integer.MAX_VALUE;
         long nanosPerOperation;
@@ -111,6 +112,11 @@ final class VirtualNode {
             submitted.forEach(executor(tookNanos)::execute);
         }
 
+        void read(Runnable task) {
+            readTasks++;
+            executor(READ_NANOS).execute(task);
+        }
+
         void background(Runnable task) {
             if (backgroundTasks++ >= heldFrom) {
                 held.add(task);
@@ -131,9 +137,11 @@ final class VirtualNode {
         @Override
         public Timer schedule(long delayNanos, Runnable task) {
             long number = timersPlanned++;
-            timers.put(number, task);
-            Runnable cancel =
-                    time.plan(delayNanos, whileAlive(() -> timers.remove(number).run()));
+            Runnable cancel = time.plan(delayNanos, whileAlive(() -> {
+                timers.remove(number);
+                task.run();
+            }));
+            timers.put(number, cancel::run);
             return () -> {
                 cancel.run();
                 timers.remove(number);
@@ -218,6 +226,11 @@ final class VirtualNode {
         return process.sources;
     }
 
+    /** The number of tasks that the process has given to its read thread. */
+    int readTasks() {
+        return process.readTasks;
+    }
+
     EventLoop loop() {
         return process;
     }
@@ -241,7 +254,7 @@ final class VirtualNode {
                         seenDisk.apply(disk),
                         Path.of("/data"),
                         process::flush,
-                        process.executor(READ_NANOS),
+                        process::read,
                         process::background,
                         network.transport(id(), process),
                         prng.split(),
@@ -379,7 +392,7 @@ final class VirtualNode {
 
     private void end() {
         process.alive = false;
-        process.timers.clear();
+        process.timers.values().forEach(EventLoop.Timer::cancel);
         process = null;
         runtime = null;
         network.died(id());

@@ -268,12 +268,14 @@ public class PartitionLog {
     }
 
     /**
-     * Like {@link #scan}, for the one batch that was appended with this offset, whatever readers get of it. Below the
-     * floor, the chunk has what is left of that batch, or else a later one.
+     * Like {@link #scan}, for the batches as they were appended, whatever readers get of them. Below the floor, the
+     * chunk has what is left of them.
+     *
+     * @param maxBytes 0 for only one batch
      */
     <T> boolean scanAppended(
-            long offset, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
-        Supplier<Supplier<Chunk>> reading = () -> start(new Place(offset), 0, appended -> appended);
+            long offset, int maxBytes, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
+        Supplier<Supplier<Chunk>> reading = () -> start(new Place(offset), maxBytes, appended -> appended);
         return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
     }
 
