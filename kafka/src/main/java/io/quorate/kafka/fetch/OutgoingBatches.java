@@ -13,9 +13,9 @@ import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
-import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 
 /**
@@ -36,17 +36,19 @@ final class OutgoingBatches {
     static final int PIECE_BYTES = 1 << 20;
 
     private static final int VERSION_AT = 4;
+    private static final int LENGTH_AT = 8;
     private static final int LEADING_BYTES = 16;
     private static final int EPOCH_AT = 12;
     private static final int CRC_AT = 17;
     private static final int ATTRIBUTES_AT = 21;
+    private static final int BASE_TIMESTAMP_AT = 27;
     private static final int MAX_TIMESTAMP_AT = 35;
     private static final int STAMPED_BYTES = MAX_TIMESTAMP_AT + Long.BYTES;
     private static final short LOG_APPEND_TIME = 1 << 3;
     private static final byte MAGIC = 2;
 
-    /** Kafka's value for a missing producer, epoch, sequence or timestamp. */
-    private static final int NONE = -1;
+    /** Each byte of Kafka's value for a missing timestamp, producer, epoch or sequence. */
+    private static final byte NONE = -1;
 
     /**
      * Batches of version 2.
@@ -81,6 +83,10 @@ final class OutgoingBatches {
     private static void stamp(ByteBuffer head, ByteBuffer rest, long appendTimeMillis) {
         head.putShort(ATTRIBUTES_AT, (short) (head.getShort(ATTRIBUTES_AT) | LOG_APPEND_TIME))
                 .putLong(MAX_TIMESTAMP_AT, appendTimeMillis);
+        putChecksum(head, rest);
+    }
+
+    private static void putChecksum(ByteBuffer head, ByteBuffer rest) {
         CRC32C crc = new CRC32C();
         crc.update(head.duplicate().position(ATTRIBUTES_AT));
         crc.update(rest.duplicate());
@@ -90,8 +96,9 @@ final class OutgoingBatches {
     /** A batch without records that ends at this offset, as Kafka's cleaner leaves one at the end of a log. */
     static StoredBatch emptyBefore(long nextOffset, long generation) {
         ByteBuffer header = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
-        DefaultRecordBatch.writeEmptyHeader(
-                header, MAGIC, NONE, (short) NONE, NONE, 0, 0, 0, TimestampType.CREATE_TIME, NONE, false, false);
+        header.putInt(LENGTH_AT, header.capacity() - EPOCH_AT).put(LEADING_BYTES, MAGIC);
+        Arrays.fill(header.array(), BASE_TIMESTAMP_AT, DefaultRecordBatch.RECORDS_COUNT_OFFSET, NONE);
+        putChecksum(header, ByteBuffer.allocate(0));
         return new StoredBatch(nextOffset - 1, nextOffset, 0, generation, 0, Payload.wrap(header.array()));
     }
 
