@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.GenerationEnd;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
@@ -26,16 +27,20 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.KeyedTopic.Stored;
 import io.quorate.node.cluster.VirtualCluster.Answer;
 import io.quorate.node.cluster.VirtualCluster.Append;
 import io.quorate.node.cluster.VirtualCluster.Collected;
+import io.quorate.node.door.stream.MissedDeletes;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -349,6 +354,83 @@ class ReadsBelowFloorTest {
         assertEquals("2", refusal.metadata().get("next_offset"));
         assertEquals(new GenerationEnd(lost.lastGeneration(), 2), endOf(lost.lastGeneration()));
         assertTrue(marks(cluster.leader(table), table).breakGeneration() > lost.lastGeneration());
+    }
+
+    /** Loses the manifests of all replicas, and accepts that. */
+    private void rebuildManifest() {
+        cluster.running().forEach(VirtualNode::kill);
+        Path base = topic.files.baseDirectory();
+        for (VirtualNode node : cluster.all()) {
+            node.disk().list(base).stream()
+                    .filter(name -> name.endsWith(".manifest"))
+                    .forEach(name -> node.disk().lose(base.resolve(name)));
+            node.start();
+        }
+        cluster.awaitReady();
+        cluster.run(3_000);
+        Answer<LostRecords> lost = new Answer<>();
+        cluster.leader(table).api().acceptLoss(table, Set.of(), lost::take);
+        cluster.await("the accepted loss", lost::isThere);
+        lost.value();
+        topic.files.await("the new base", () -> cluster.all().stream()
+                .allMatch(node -> topic.files.base(node).isWhole()));
+    }
+
+    private void switchCompaction(String state) {
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.COMPACTION, state), 0)
+                .value();
+    }
+
+    @Test
+    @DisplayName("a rebuilt manifest tells of the deletions that a reader has missed, before it and after it")
+    void rebuiltHorizon() {
+        topic.write("a=1", "b=1", "c=1");
+        MissedDeletes early = new MissedDeletes(OptionalLong.empty());
+        early.note(marks(cluster.leader(table), table));
+        topic.write("a", "d=1");
+        topic.awaitEverywhere("the removal of the tombstone", marks -> marks.horizon() > 0);
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 1.0), 0)
+                .value();
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.DELETE_RETENTION_MS, 3_600_000L), 0)
+                .value();
+        topic.write("b", "e=1");
+        topic.awaitEverywhere("a pack", marks -> marks.floor() == 7);
+        switchCompaction("off");
+
+        rebuildManifest();
+
+        Marks rebuilt = marks(cluster.leader(table), table);
+        MissedDeletes late = new MissedDeletes(OptionalLong.empty());
+        assertTrue(early.check(1, rebuilt).isPresent(), "the reader that holds a=1");
+        assertEquals(Optional.empty(), late.check(0, rebuilt));
+        assertEquals(Optional.empty(), late.check(2, rebuilt));
+
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.DELETE_RETENTION_MS, 1L), 0)
+                .value();
+        switchCompaction("on");
+        topic.files.await(
+                "the removal of the second tombstone",
+                () -> topic.files.status().tombstones() == 0);
+
+        assertTrue(late.check(2, marks(cluster.leader(table), table)).isPresent(), "the reader that holds b=1");
+    }
+
+    @Test
+    @DisplayName("a rebuilt manifest sends the reader of lost records back no later than to their break")
+    void rebuiltBreaks() {
+        Offset lost = breakInHole();
+
+        rebuildManifest();
+
+        Refusal refusal = finish(pausedAfter(1, between(lost, 100))).refusal;
+        assertEquals(Reason.HISTORY_CHANGED, refusal.reason());
+        assertEquals("1", refusal.metadata().get("next_offset"));
+        assertEquals(
+                List.of(1L),
+                topic.files.base(cluster.leader(table)).manifest().breaks().stream()
+                        .map(each -> each.place().offset())
+                        .toList(),
+                "groups are moved back to these offsets");
     }
 
     @Test

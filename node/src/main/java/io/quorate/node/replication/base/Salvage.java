@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.base;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.log.EntryId;
 import java.util.ArrayList;
@@ -81,7 +82,7 @@ public final class Salvage {
 
     /**
      * Lists the packs of a shelf that has lost its manifest. Nothing tells whether a pack is missing too, so all offsets
-     * count as lost. The breaks and the horizon are forgotten, and all packs are dirty.
+     * count as lost. Any tombstone but the last record may have been removed, and all packs are dirty.
      */
     public Manifest rebuild(long floor, EntryId floorEntry) {
         List<Pack> packs = new ArrayList<>();
@@ -101,7 +102,44 @@ public final class Salvage {
         }
         firstLostOffset = 0;
         nextLostOffset = floor;
-        return Manifest.NONE.withPacks(packs, floor).withFloorEntry(floorEntry);
+        return Manifest.NONE
+                .withPacks(packs, floor)
+                .withFloorEntry(floorEntry)
+                .withSweep(0, floor - 1)
+                .withBreaks(breaksIn(packs, floorEntry.term()));
+    }
+
+    /**
+     * Finds the breaks between the batches. A break in a hole is put at the start of that hole, so that no reader skips a
+     * record.
+     *
+     * @param lastGeneration the log shows the breaks after it
+     */
+    private List<Manifest.Break> breaksIn(List<Pack> packs, long lastGeneration) {
+        List<Manifest.Break> breaks = new ArrayList<>();
+        Visitor search = new Visitor() {
+            private long before;
+            private long offset;
+
+            @Override
+            public boolean onBatch(StoredBatch batch) {
+                long generation = Math.min(batch.generation(), lastGeneration);
+                if (Breaks.lieBetween(before, generation)) {
+                    breaks.add(
+                            new Manifest.Break(before, new Breaks.Place(generation, offset, batch.appendTimeMillis())));
+                }
+                before = generation;
+                offset = batch.nextOffset();
+                return Breaks.lieBetween(before, lastGeneration);
+            }
+
+            @Override
+            public void onLost(long fromOffset, long toOffset) {
+                // This is a hole like any other.
+            }
+        };
+        packs.forEach(pack -> walk(shelf, pack, search));
+        return breaks;
     }
 
     /** The rows with which the packs of a shelf end, by their first offsets. Damaged rows are left out. */

@@ -171,7 +171,8 @@ public class PartitionLog {
 
     /** See {@link io.quorate.node.api.Marks#sweptOffset}. */
     protected long sweptOffset() {
-        return manifest().sweptOffset();
+        // A new reader of a rebuilt base gets no value that one of the removed tombstones deletes.
+        return Math.max(manifest().sweptOffset(), manifest().horizon());
     }
 
     /** See {@link io.quorate.node.api.Marks#horizon}. */

@@ -221,8 +221,15 @@ public final class Sweep {
             all.addAll(present.subList(before.size(), present.size()));
             long sweptOffset = isLast ? base.manifest().floor() : manifest.sweptOffset();
             return manifest.withPacks(all, manifest.floor())
-                    .withSweep(sweptOffset, Math.max(manifest.horizon(), rewrite.horizon()))
+                    .withSweep(sweptOffset, horizonAfter(manifest))
                     .trimmedTo(Math.min(lowWatermark, inputEnd));
+        }
+
+        /** A rebuilt base has tombstones below its horizon. That must rise when they go, or no reader is told. */
+        private long horizonAfter(Manifest manifest) {
+            return rewrite.horizon() == 0
+                    ? manifest.horizon()
+                    : Math.max(rewrite.horizon(), Math.min(manifest.horizon() + 1, manifest.sweptOffset()));
         }
 
         @Override
