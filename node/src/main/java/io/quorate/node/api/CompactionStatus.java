@@ -46,7 +46,9 @@ public record CompactionStatus(
         /** The cluster's time is unknown, so no age is. */
         NO_TIME,
         /** The last step has failed. */
-        FAILING
+        FAILING,
+        /** The manifest is full, so new records stay in the log. */
+        TOO_MANY_PACKS
     }
 
     public CompactionStatus {

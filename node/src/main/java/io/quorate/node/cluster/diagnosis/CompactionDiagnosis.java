@@ -6,6 +6,7 @@ import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Finding.Severity;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.text.ShellWords;
 import io.quorate.v1.CompactionObstacle;
 import io.quorate.v1.CompactionProgress;
@@ -171,6 +172,12 @@ public final class CompactionDiagnosis {
                                 + " `quorate topic accept-loss` gives up the damaged part");
             case COMPACTION_OBSTACLE_FAILING ->
                 waits(progress, "compaction has failed, and is tried again", "the log of the leader's node says why");
+            case COMPACTION_OBSTACLE_TOO_MANY_PACKS ->
+                waits(
+                        progress,
+                        "new records are not compacted, because a partition has reached its limit of "
+                                + Manifest.MAX_PACKS + " packs",
+                        "trim the partition, or copy the table to a topic with more partitions");
         };
     }
 

@@ -225,6 +225,7 @@ public final class ViewCodec {
                             case MEMBER_COPYING -> CompactionObstacle.COMPACTION_OBSTACLE_MEMBER_COPYING;
                             case MEMBER_ABSENT -> CompactionObstacle.COMPACTION_OBSTACLE_MEMBER_ABSENT;
                             case NO_TIME -> CompactionObstacle.COMPACTION_OBSTACLE_NO_TIME;
+                            case TOO_MANY_PACKS -> CompactionObstacle.COMPACTION_OBSTACLE_TOO_MANY_PACKS;
                             case NO_ROOM -> CompactionObstacle.COMPACTION_OBSTACLE_NO_ROOM;
                             case DAMAGED -> CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED;
                             case FAILING -> CompactionObstacle.COMPACTION_OBSTACLE_FAILING;

@@ -25,7 +25,8 @@ import java.util.stream.Stream;
  * @param sweptOffset below it, the packs have each key at most once. The packs above are <em>dirty</em>
  * @param sweptMillis when the last sweep finished; 0 if none has
  * @param sweptAwayBytes by how much that sweep has shrunk the packs
- * @param horizon the offset after the last tombstone that was removed; 0 if none was
+ * @param horizon the offset after the last tombstone that was removed; 0 if none was. A {@linkplain Salvage#rebuild
+ *     rebuilt} manifest has only an upper bound, which may be above its swept offset
  * @param packs by rising offsets
  * @param snapshot the file with the group's state at the floor
  * @param breaks those below the floor, the oldest first
@@ -62,6 +63,9 @@ public record Manifest(
             Optional.empty(),
             List.of(),
             List.of());
+
+    /** No step begins to pack at this number. A manifest is sent as one message of up to 4 MiB, with that step's packs. */
+    public static final int MAX_PACKS = 32_000;
 
     static final String SUFFIX = ".manifest";
     static final String SNAPSHOT_SUFFIX = ".snapshot";
@@ -108,6 +112,10 @@ public record Manifest(
     /** The manifest's own file, and those that it names. */
     public List<BaseFile> allFiles() {
         return Stream.concat(Stream.of(file()), files().stream()).toList();
+    }
+
+    public boolean isFull() {
+        return packs.size() >= MAX_PACKS;
     }
 
     /** The size of all packs. */

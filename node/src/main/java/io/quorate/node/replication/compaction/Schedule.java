@@ -82,7 +82,8 @@ record Schedule(Compaction settings, long earliestMillis) {
         long lagMillis = settings.minLagMillis() + slackMillis() / 2;
         boolean hasLag = settings.maxLagMillis() < Long.MAX_VALUE;
         return !dirty.isEmpty()
-                && (manifest.dirtyBytes() >= settings.minDirtyRatio() * manifest.bytes()
+                && (manifest.isFull()
+                        || manifest.dirtyBytes() >= settings.minDirtyRatio() * manifest.bytes()
                         || dirty.stream()
                                         .filter(pack -> pack.bytes() <= packBytes / 4)
                                         .count()

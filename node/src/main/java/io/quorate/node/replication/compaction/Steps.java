@@ -191,7 +191,7 @@ final class Steps {
                 replica.store().segments(), from, replica.upkeep().snapshotIndex());
         boolean isPacking = !segments.isEmpty() && (packUntil < 0 || from < packUntil);
         long segmentBytes = segments.stream().mapToLong(SegmentInfo::bytes).sum();
-        boolean canPack = !segments.isEmpty() && hasRoom(segmentBytes);
+        boolean canPack = !segments.isEmpty() && hasRow(manifest) && hasRoom(segmentBytes);
         if (!(isPacking && canPack) && isSweepDue(schedule, manifest) && hasRoom(manifest.bytes())) {
             if (members.farBehind().isEmpty()) {
                 return Optional.of(() -> sweep(schedule, manifest));
@@ -209,6 +209,11 @@ final class Steps {
         boolean hasTrimmed = Math.max(kept.get(0).baseOffset(), sweptLowWatermark) < replica.lowWatermark();
         return schedule.needsSweep(manifest, node.limits.packBytes())
                 || ((hasTrimmed || schedule.hasOldTombstones(manifest)) && members.nowNanos() - restUntilNanos >= 0);
+    }
+
+    private boolean hasRow(Manifest manifest) {
+        trouble = manifest.isFull() ? Obstacle.TOO_MANY_PACKS : trouble;
+        return !manifest.isFull();
     }
 
     private boolean hasRoom(long inputBytes) {
