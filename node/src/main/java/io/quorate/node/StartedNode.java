@@ -7,6 +7,7 @@ import io.quorate.logstore.Stamp;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.NodeRuntime.Seams;
 import io.quorate.node.NodeTimers.Job;
+import io.quorate.node.api.Compaction;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.cluster.admission.Absence;
@@ -43,9 +44,11 @@ import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.NodeId;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -124,7 +127,8 @@ final class StartedNode implements Transport.Receiver {
         loop = new GuardedLoop(seams.loop(), seams.onFatal());
         timers = new NodeTimers(loop);
         founder = new FounderWatch(settings, seams.dataDirectory(), loop.clock(), warnings);
-        setAside = new SetAsideWarning(loop, seams.readExecutor(), seams.disk(), seams.dataDirectory(), warnings);
+        setAside = new SetAsideWarning(
+                loop, seams.readExecutor(), seams.disk(), seams.dataDirectory(), warnings, this::erasingTopics);
         KnownPeersFile file = new KnownPeersFile(seams.disk(), seams.dataDirectory());
         candidacies = new Candidacies(settings, seams, directory, founder, this::records);
         KnownPeers known = candidacies.readKnownPeers(file, setup);
@@ -176,6 +180,19 @@ final class StartedNode implements Transport.Receiver {
         return admitted == null
                 ? Collections.emptySortedMap()
                 : admitted.registry().nodes();
+    }
+
+    private Map<Long, String> erasingTopics() {
+        Map<Long, String> byGroup = new TreeMap<>();
+        if (admitted != null) {
+            admitted.registry().topics().values().stream()
+                    .filter(topic -> topic.settings()
+                            .compaction()
+                            .filter(Compaction::erases)
+                            .isPresent())
+                    .forEach(topic -> topic.partitions().forEach(each -> byGroup.put(each.groupId(), topic.name())));
+        }
+        return byGroup;
     }
 
     private boolean trusts(NodeId peer) {

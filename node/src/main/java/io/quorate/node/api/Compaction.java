@@ -17,4 +17,9 @@ public record Compaction(
         double minDirtyRatio,
         long deleteRetentionMillis,
         long segmentBytes,
-        long segmentMillis) {}
+        long segmentMillis) {
+    /** Whether replaced values must be off the disks by a deadline. */
+    public boolean erases() {
+        return maxLagMillis < Long.MAX_VALUE;
+    }
+}

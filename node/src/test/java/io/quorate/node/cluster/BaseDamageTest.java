@@ -17,12 +17,14 @@ import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.cluster.CompactedTopic.Row;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.replication.base.BaseFile;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.compaction.BaseFiles;
+import io.quorate.node.replication.disk.SetAsideWarning;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.log.EntryId;
 import java.nio.file.Path;
@@ -340,12 +342,12 @@ class BaseDamageTest {
     }
 
     /** As if the replica had taken the leader's base ahead of its log, and had stopped before the snapshot came. */
-    private void plantLeadersBase(VirtualNode behind) {
+    private void plantLeadersBase(SimulatedDisk behind) {
         SimulatedDisk source = table.leader().disk();
         Stream.concat(
                         source.list(table.baseDirectory()).stream().map(table.baseDirectory()::resolve),
                         Stream.of(DataDirectory.floorFile(CompactedTopic.DATA, table.groupId)))
-                .forEach(file -> behind.disk().plant(file, source.contents(file)));
+                .forEach(file -> behind.plant(file, source.contents(file)));
     }
 
     @Test
@@ -355,7 +357,7 @@ class BaseDamageTest {
         VirtualNode survivor = table.follower();
         survivor.kill();
         overwrite();
-        plantLeadersBase(survivor);
+        plantLeadersBase(survivor.disk());
         operator.stopAll();
 
         Plan plan = operator.planFrom(survivor.id().value());
@@ -395,7 +397,7 @@ class BaseDamageTest {
         VirtualNode behind = table.follower();
         behind.kill();
         overwrite();
-        plantLeadersBase(behind);
+        plantLeadersBase(behind.disk());
         backups.set(behind.id().value() - 1, behind.backup());
         operator.stopAll();
         // Only two nodes start, so the newer log wins.
@@ -412,19 +414,58 @@ class BaseDamageTest {
     }
 
     @Test
+    @DisplayName("that is ahead of its log is kept if the nodes start on copies that nobody has adopted")
+    void copiedAheadOfLog() {
+        compact(3);
+        cluster.all().forEach(operator::stopCleanly);
+        List<SimulatedDisk> backups = operator.backUp();
+        operator.startAll();
+        overwrite();
+        backups.forEach(this::plantLeadersBase);
+        operator.stopAll();
+
+        cluster.all().forEach(node -> node.restore(backups.get(node.id().value() - 1)));
+        operator.startAll();
+
+        assertAllHave(rows);
+        table.put("k1", "after");
+        table.awaitCompacted();
+        table.assertEqualTables();
+    }
+
+    @Test
+    @DisplayName("that is set aside is named by a warning, which says that it escapes the topic's maximum lag")
+    void warnedOf() {
+        cluster = CompactedTopic.startCluster(1);
+        table = new CompactedTopic(cluster, CompactedTopic.EAGER.with(TopicSetting.MAX_COMPACTION_LAG_MS, 600_000L));
+        overwrite();
+        VirtualNode node = cluster.node(1);
+        node.kill();
+        setAside(node);
+
+        node.start();
+        cluster.run(SetAsideWarning.EVERY_MILLIS + 1_000);
+
+        String warnings = node.api().view().warnings().toString();
+        assertTrue(warnings.contains("keeps 1 MiB in /data/set-aside"), warnings);
+        assertTrue(
+                warnings.contains("max.compaction.lag.ms erases no value there, which concerns topic table"), warnings);
+    }
+
+    private void setAside(VirtualNode node) {
+        try (Journal journal = Journal.open(
+                node.disk(), CompactedTopic.DATA, LogStoreConfig.DEFAULT, Runnable::run, new WriteBuffer(4096))) {
+            journal.setAside(table.groupId);
+        }
+    }
+
+    @Test
     @DisplayName("is taken back from set-aside with its log")
     void takenBack() {
         compact(3);
         operator.stopAll();
 
-        try (Journal journal = Journal.open(
-                cluster.node(2).disk(),
-                CompactedTopic.DATA,
-                LogStoreConfig.DEFAULT,
-                Runnable::run,
-                new WriteBuffer(4096))) {
-            journal.setAside(table.groupId);
-        }
+        setAside(cluster.node(2));
         assertEquals(List.of(), cluster.node(2).disk().list(table.baseDirectory()));
 
         operator.recover(operator.planFrom(2), 2);

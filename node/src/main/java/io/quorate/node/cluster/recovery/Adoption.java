@@ -92,21 +92,26 @@ public final class Adoption {
     /**
      * The life of a node that starts on a copy without an adoption, when all other nodes do too. The originals may have
      * gone on, so the node makes a break. It keeps the id of its life and skips no group ids, because its peers may run
-     * an older release.
+     * an older release. Like an adoption, this restarts the logs that are behind their bases.
      *
      * @param directory no log of it is open
      */
     public static Life lifeOfCopy(
             Disk disk, DataDirectory directory, String clusterId, NodeId id, Life before, long nowMillis) {
-        Highest used = Highest.in(new StoppedNode(disk, directory, clusterId, id), before);
+        StoppedNode node = new StoppedNode(disk, directory, clusterId, id);
+        catchUpWithBases(node);
+        Highest used = Highest.in(node, before);
         return before.from(nowMillis, Breaks.after(used.term(), nowMillis), used.groupId() + 1);
     }
 
     /** A log that is behind its base could win an election, and then give the offsets of that base to other records. */
     private static void catchUpWithBases(StoppedNode node) {
         List<Long> behind = new ArrayList<>();
-        Journal read = node.readJournal();
         List<Long> withBase = new ArrayList<>(new BaseFiles(node.disk(), node.root()).groups());
+        if (withBase.isEmpty()) {
+            return;
+        }
+        Journal read = node.readJournal();
         withBase.retainAll(node.groups(read));
         for (long group : withBase) {
             try (LogStore store = node.dryRun(read, group)) {

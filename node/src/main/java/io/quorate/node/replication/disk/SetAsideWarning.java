@@ -11,15 +11,18 @@ import io.quorate.node.seam.GuardedLoop;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/** Warns while the node has logs or journals that are set aside, because only an operator frees their space. */
+/** Warns while the node has logs or journals that are set aside, because only an operator deletes them. */
 public final class SetAsideWarning {
     public static final long EVERY_MILLIS = 60_000;
 
     private static final String SUBJECT = "disk.set-aside";
+    private static final List<String> DIRECTORIES = List.of("groups", "journal", "bases", "stays");
     private static final Pattern KEPT = Pattern.compile("(group-\\d+|journal)-\\d+");
 
     private final GuardedLoop loop;
@@ -27,8 +30,19 @@ public final class SetAsideWarning {
     private final Disk disk;
     private final Path directory;
     private final NodeWarnings warnings;
+    private final Supplier<Map<Long, String>> erasingTopics;
 
-    public SetAsideWarning(GuardedLoop loop, Executor executor, Disk disk, Path root, NodeWarnings warnings) {
+    private record Kept(List<String> names, long bytes) {}
+
+    /** @param erasingTopics the topics with a deadline for erasing values, by the ids of their groups */
+    public SetAsideWarning(
+            GuardedLoop loop,
+            Executor executor,
+            Disk disk,
+            Path root,
+            NodeWarnings warnings,
+            Supplier<Map<Long, String>> erasingTopics) {
+        this.erasingTopics = erasingTopics;
         this.loop = loop;
         this.executor = executor;
         this.disk = disk;
@@ -40,12 +54,14 @@ public final class SetAsideWarning {
     public void update() {
         loop.offload(
                 executor,
-                this::describe,
-                found -> found.ifPresentOrElse(text -> warnings.raise(SUBJECT, text), () -> warnings.clear(SUBJECT)),
+                this::measure,
+                found -> found.ifPresentOrElse(
+                        kept -> warnings.raise(SUBJECT, describe(kept.names(), kept.bytes())),
+                        () -> warnings.clear(SUBJECT)),
                 fault -> warnings.raise(SUBJECT, fault.getMessage() + "; the node tries again in a minute"));
     }
 
-    private Optional<String> describe() {
+    private Optional<Kept> measure() {
         try {
             List<String> names = disk.list(directory).stream()
                     .filter(KEPT.asMatchPredicate())
@@ -54,7 +70,7 @@ public final class SetAsideWarning {
             for (String name : names) {
                 bytes += bytesIn(directory.resolve(name));
             }
-            return bytes == 0 ? Optional.empty() : Optional.of(describe(names, bytes));
+            return bytes == 0 ? Optional.empty() : Optional.of(new Kept(names, bytes));
         } catch (IOException e) {
             throw StorageException.of(directory, "cannot measure the logs that are set aside", e);
         }
@@ -68,7 +84,23 @@ public final class SetAsideWarning {
                         + " prints the records of a log")
                 .orElse("");
         return "keeps " + (((bytes - 1) >> 20) + 1) + " MiB in " + directory.toAbsolutePath()
-                + ", which it no longer uses" + dump + "; delete these files once no partition lacks records";
+                + ", which it no longer uses" + dump + "; delete these files once no partition lacks records"
+                + unerased(names);
+    }
+
+    /** The files may have the only copy of live records, so no deadline makes the node delete them. */
+    private String unerased(List<String> names) {
+        List<String> topics = erasingTopics.get().entrySet().stream()
+                .filter(topic -> names.stream()
+                        .anyMatch(name ->
+                                name.startsWith("journal-") || name.startsWith("group-" + topic.getKey() + "-")))
+                .map(Map.Entry::getValue)
+                .distinct()
+                .toList();
+        return topics.isEmpty()
+                ? ""
+                : "; max.compaction.lag.ms erases no value there, which concerns topic " + topics.get(0)
+                        + (topics.size() > 1 ? " and " + (topics.size() - 1) + " more" : "");
     }
 
     /** The files have the layout of a data directory, so their names tell them from directories. */
@@ -76,7 +108,7 @@ public final class SetAsideWarning {
         long bytes = 0;
         for (String name : disk.list(parent)) {
             Path path = parent.resolve(name);
-            if (name.equals("groups") || name.equals("journal") || parent.endsWith("groups")) {
+            if (DIRECTORIES.contains(name) || parent.endsWith("groups") || parent.endsWith("bases")) {
                 bytes += bytesIn(path);
             } else {
                 try (DiskFile file = disk.open(path)) {

@@ -82,10 +82,7 @@ final class HostedPartition implements HostedReplica {
         if (compaction.isPresent() || keeper != null) {
             keeper().configure(compaction);
         }
-        if (erases
-                != compaction
-                        .filter(found -> found.maxLagMillis() < Long.MAX_VALUE)
-                        .isPresent()) {
+        if (erases != compaction.filter(Compaction::erases).isPresent()) {
             erases = !erases;
             partition.setErasing(erases);
             setRecycling(mayRecycle);
