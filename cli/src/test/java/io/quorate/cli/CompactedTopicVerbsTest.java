@@ -83,6 +83,7 @@ class CompactedTopicVerbsTest {
 
         awaitSays("read table -k : --null-value -", "^a:2\nkeyless\nb:-\n$");
         awaitSays("topic describe table --compaction", "^table/0\t[1-9]\\d*\t0\t1\t20\\S+Z\t\\d+\n");
+        assertSays("read table -k : --until 2", "(?s)^a:2\n.*keys may be missing.*read up to offset 5");
         assertSays("topic describe table --compaction", "keeps the records without a key: 1; give each record a key");
         assertSays("topic describe table -o json", "\"compaction\":\\{\"on\":true,.*\"keylessRecords\":1,");
         assertSays("explain table", "(?s)it is compacted: \\d+ bytes are live.*the last sweep finished at 20");

@@ -13,8 +13,8 @@ import java.util.OptionalLong;
  * The part of a partition to read, and the replica to read it from.
  *
  * @param position      where to begin
- * @param untilOffset   stop before this offset. In a compacted topic, a key that is written again beyond it may be
- *                      missing: read a whole table without this bound
+ * @param untilOffset   stop before this offset. If compaction has passed it, keys that were written again may be missing.
+ *                      A read from {@link Position.Earliest} then ends with INVALID_ARGUMENT, after its last record
  * @param limit         stop after this many records; 0: no limit
  * @param follow        wait for further records, instead of ending at the high-water mark
  * @param consistency   which replicas may answer, and how current the answer is

@@ -37,6 +37,8 @@ import io.quorate.node.server.QuorateServer;
 import io.quorate.node.server.ServerOptions;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.AppendRequest;
+import io.quorate.v1.GetOffsetsRequest;
+import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadBatch;
 import io.quorate.v1.ReadRecord;
@@ -443,6 +445,13 @@ class HolesTest {
         assertEquals(VISIBLE, List.copyOf(handled));
     }
 
+    private static String commitText(String group) {
+        return GroupServiceGrpc.newBlockingStub(channels.to(server.clientAddress()))
+                .getOffsets(GetOffsetsRequest.newBuilder().setGroup(group).build())
+                .getPartitions(0)
+                .getText();
+    }
+
     /** Lets a member take one record, and hand the partition over. */
     private static List<Long> takeOne(String group) {
         try (GroupConsumer member = client.consumer(group, TOPIC, ConsumerConfig.DEFAULT.withMaxPollRecords(1))) {
@@ -460,6 +469,7 @@ class HolesTest {
         assertEquals(List.of(10L), takeOne("slow"));
         sweep(80, 60);
         assertEquals(List.of(11L), takeOne("slow"));
+        assertEquals("swept_offset=60", commitText("slow"));
         sweep(80, 61);
 
         try (GroupConsumer member = client.consumer("slow", TOPIC, ConsumerConfig.DEFAULT)) {
@@ -516,17 +526,43 @@ class HolesTest {
         assertEquals(VISIBLE, readWithClient(0, OptionalLong.empty(), 0));
     }
 
+    @Test
+    @DisplayName(
+            "a Java reader from the start with a bound below the floor gets its records, and is told that keys may lack")
+    void boundBelowTheFloor() {
+        floor = 80;
+        try (Reader reader = client.reader(TOPIC, 0, ReaderConfig.fromStart().withUntilOffset(65))) {
+            List<Long> offsets = new ArrayList<>();
+
+            QuorateException partial = assertThrows(QuorateException.class, () -> readAll(reader, offsets));
+
+            assertEquals(visible(0, 65, END), offsets);
+            assertEquals(QuorateException.Kind.INVALID_ARGUMENT, partial.kind());
+            assertEquals("80", partial.metadata().get("floor"));
+            assertTrue(reader.isFinished());
+        }
+        try (Reader reader = client.reader(TOPIC, 0, ReaderConfig.fromStart().withUntilOffset(80))) {
+            assertEquals(visible(0, 80, END), readAll(reader, new ArrayList<>()));
+        }
+        assertEquals(visible(0, 65, END), readWithClient(0, OptionalLong.of(65), 0), "a range is no table");
+    }
+
+    private static List<Long> readAll(Reader reader, List<Long> offsets) {
+        while (!reader.isFinished()) {
+            reader.poll(Duration.ofMinutes(10)).forEach(record -> {
+                assertEquals(record.timestampMillis(), record.offset());
+                offsets.add(record.offset());
+            });
+        }
+        return offsets;
+    }
+
     /** A reader with an end follows, so that only its own position can finish it. */
     private static List<Long> readWithClient(long from, OptionalLong until, long limit) {
         List<Long> offsets = new ArrayList<>();
         ReaderConfig config = new ReaderConfig(Position.offset(from), until, limit, until.isPresent());
         try (Reader reader = client.reader(TOPIC, 0, config)) {
-            while (!reader.isFinished()) {
-                reader.poll(Duration.ofMinutes(10)).forEach(record -> {
-                    assertEquals(record.timestampMillis(), record.offset());
-                    offsets.add(record.offset());
-                });
-            }
+            readAll(reader, offsets);
             until.ifPresent(end -> assertEquals(end, reader.position()));
         }
         return offsets;

@@ -106,12 +106,13 @@ final class Partitions {
         scan(partition, new ReaderConfig(Position.offset(first), OptionalLong.of(end), 0, false), sink);
     }
 
-    /** Polls a reader. Reports lost records on standard error, and continues behind them. */
+    /** Polls a reader. Reports lost records, and a bound that compaction has passed, on standard error. */
     List<ReceivedRecord> pollOrTell(Supplier<List<ReceivedRecord>> poll) {
         try {
             return poll.get();
         } catch (QuorateException e) {
-            if (e.kind() != QuorateException.Kind.RECORDS_LOST) {
+            boolean lacksKeys = e.metadata().containsKey("floor");
+            if (e.kind() != QuorateException.Kind.RECORDS_LOST && !lacksKeys) {
                 throw e;
             }
             terminal.flush();

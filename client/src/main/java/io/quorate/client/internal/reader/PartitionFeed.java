@@ -241,6 +241,11 @@ public final class PartitionFeed {
         return pump.staleness();
     }
 
+    /** The records that are missing so far were replaced by ones below this offset. */
+    long floor() {
+        return pump.floor();
+    }
+
     /** Whether there are further records, a hole or an obstacle. */
     public boolean hasNews() {
         return obstacle.isPresent() || !batches.isEmpty() || position < holesBelow || !queue.isEmpty();

@@ -30,6 +30,14 @@ public final class PartitionReader implements Reader {
     private final Consumer<PartitionReader> onNews;
     private final Semaphore news = new Semaphore(0);
     private final PartitionFeed feed;
+    private final TopicPartition partition;
+
+    /** A read from the start is taken for a table. One from an offset or a time is a range. */
+    private final boolean isFromStart;
+
+    /** The position that the reader would have if it had met no hole. */
+    private long positionWithoutHoles;
+
     private long remainingRecords;
     private volatile long position;
     private volatile boolean finished;
@@ -47,6 +55,9 @@ public final class PartitionReader implements Reader {
         this.untilOffset = config.untilOffset().orElse(Long.MAX_VALUE);
         this.remainingRecords = config.limit() > 0 ? config.limit() : Long.MAX_VALUE;
         this.position = start.offset();
+        this.positionWithoutHoles = start.offset();
+        this.partition = partition;
+        this.isFromStart = config.position() instanceof ReaderConfig.Position.Earliest;
         this.demand = demand;
         this.onNews = onNews;
         this.feed = new PartitionFeed(scope, partition, config, start, demand, this::tell);
@@ -114,6 +125,10 @@ public final class PartitionReader implements Reader {
         if (closed) {
             throw new IllegalStateException("the reader has been closed");
         }
+        if (lacksKeys()) {
+            finished = true;
+            throw partOfTable();
+        }
         // At least one, so that the highest offset of all meets its refusal.
         long wanted = Math.max(1, Math.min(remainingRecords, untilOffset - position));
         List<ReceivedRecord> records = feed.read(wanted, (record, appendTimeMillis) -> record);
@@ -122,10 +137,11 @@ public final class PartitionReader implements Reader {
             records.removeIf(record -> record.offset() >= untilOffset);
         }
         remainingRecords -= records.size();
+        positionWithoutHoles += records.size();
         if (feed.position() != position) {
             advance();
         }
-        if (records.isEmpty() && !finished) {
+        if (records.isEmpty() && !finished && !lacksKeys()) {
             feed.obstacle().ifPresent(this::report);
         }
         return records;
@@ -133,10 +149,37 @@ public final class PartitionReader implements Reader {
 
     private void advance() {
         position = Math.min(feed.position(), untilOffset);
-        if (position >= untilOffset || remainingRecords == 0) {
+        if (lacksKeys()) {
+            // The next poll throws, so that the caller gets the last records first.
+            feed.close();
+            tell();
+        } else if (position >= untilOffset || remainingRecords == 0) {
             finished = true;
             feed.close();
         }
+    }
+
+    /** Whether the read has reached its bound over holes whose records may have been replaced beyond it. */
+    private boolean lacksKeys() {
+        return isFromStart
+                && position >= untilOffset
+                && remainingRecords > 0
+                && positionWithoutHoles < position
+                && feed.floor() > untilOffset;
+    }
+
+    private QuorateException partOfTable() {
+        return new QuorateException(
+                Kind.INVALID_ARGUMENT.name(),
+                "the read of " + partition + " has ended before offset " + untilOffset
+                        + ", and keys may be missing, because compaction keeps only their later records; for a whole"
+                        + " table, read up to offset " + feed.floor()
+                        + " or to the end; for a range, begin at an offset",
+                false,
+                Outcome.NOT_APPLIED,
+                null,
+                Map.of("field", "until_offset", "floor", Long.toString(feed.floor())),
+                null);
     }
 
     private void report(Obstacle obstacle) {
@@ -180,7 +223,7 @@ public final class PartitionReader implements Reader {
 
     /** Whether {@link #pollNow} has something to return or to throw. */
     boolean hasNews() {
-        return !finished && (closed || feed.hasNews());
+        return !finished && (closed || lacksKeys() || feed.hasNews());
     }
 
     /** See {@link PartitionFeed#isWithinBatch}. */

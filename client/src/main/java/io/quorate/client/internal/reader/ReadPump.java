@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Fetches the batches of one partition ahead of its reader, from one node after another. Loop only, except where it
@@ -86,6 +87,9 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     /** From the last response; negative if it named none. */
     private volatile long stalenessMillis = -1;
 
+    /** The highest {@code ReadResponse.floor} so far. */
+    private final AtomicLong floor = new AtomicLong();
+
     ReadPump(
             ReaderScope scope,
             TopicPartition name,
@@ -146,6 +150,11 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     Optional<Duration> staleness() {
         long millis = stalenessMillis;
         return millis < 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
+    }
+
+    /** Any thread. */
+    long floor() {
+        return floor.get();
     }
 
     private void stop() {
@@ -242,6 +251,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
                         response.getHighWatermark(),
                         response.getLastGeneration());
         stalenessMillis = response.hasStalenessMs() ? response.getStalenessMs() : stalenessOfLevel();
+        floor.accumulateAndGet(response.getFloor(), Math::max);
         onSignOfLife();
         List<ReadBatch> batches = response.getBatchesList();
         long bytes = 0;
