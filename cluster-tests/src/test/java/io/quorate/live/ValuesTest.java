@@ -37,11 +37,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @DisplayName("In a cluster of three nodes, the value of a key")
 @Timeout(300)
+@Tag("scenarios")
 class ValuesTest {
     private static final TopicOptions COMPACTED =
             TopicOptions.NONE.withSetting("cleanup.policy", "compact").withSetting("compaction", "on");

@@ -16,19 +16,16 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.seam.PeerMessage;
-import io.quorate.raft.Prng;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The base of a partition")
 class BaseCopyTest {
-    /** With 1, the power fails at every operation of the disk. */
-    private static final int CRASH_EVERY = Integer.getInteger("crash.every", 7);
-
     private final VirtualCluster cluster = CompactedTopic.startCluster(4);
     private final CompactedTopic topic = new CompactedTopic(cluster, EAGER);
 
@@ -301,6 +298,7 @@ class BaseCopyTest {
 
     @ParameterizedTest(name = "of the leader: {0}")
     @ValueSource(booleans = {true, false})
+    @Tag("scenarios")
     @DisplayName("loses nothing in a power failure at any operation of a pack, a sweep, their copies and the trim")
     void powerFailures(boolean ofLeader) {
         for (VirtualNode node : topic.replicas()) {
@@ -310,8 +308,8 @@ class BaseCopyTest {
         }
         cluster.awaitReady();
         compact(8);
-        int operation = new Prng(ClusterSeed.of(0)).nextInt(CRASH_EVERY);
-        for (boolean hasFailed = true; hasFailed; operation += CRASH_EVERY) {
+        int operation = 0;
+        for (boolean hasFailed = true; hasFailed; operation++) {
             VirtualNode victim = ofLeader ? cluster.lastingLeader(TABLE) : topic.follower();
             topic.overwrite(3, 2);
             cluster.run(100);

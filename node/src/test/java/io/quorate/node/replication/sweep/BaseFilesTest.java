@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.LogInspection.Progress;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.Snapshot;
+import io.quorate.logstore.sim.CrashPolicy;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.Breaks;
@@ -18,11 +20,13 @@ import io.quorate.node.replication.base.BaseFile;
 import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.base.DirectoryShelf;
 import io.quorate.node.replication.base.FileCopy;
+import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.base.KeyHash;
 import io.quorate.node.replication.base.KeyTable;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.compaction.BaseFiles;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.Payload;
 import java.io.InputStream;
@@ -33,6 +37,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @DisplayName("The files of a base")
 class BaseFilesTest {
@@ -112,6 +118,55 @@ class BaseFilesTest {
         copied.install();
 
         assertEquals(source.items(), new Builder(target, PackLimits.DEFAULT).items());
+    }
+
+    /** Takes the leader's base as a member does. */
+    private void copyAndHold(Manifest manifest, BaseFiles member) {
+        Base copied = new Base(member.shelfOf(1), manifest);
+        for (BaseFile file : copied.missing()) {
+            try (FileCopy copy = new FileCopy(copied.shelf(), file)) {
+                while (!copy.isDone()) {
+                    assertTrue(copy.add(FileCopy.readPiece(shelf, file, copy.position(), 1)));
+                }
+            }
+        }
+        member.hold(1, manifest);
+        copied.deleteOthers();
+    }
+
+    @ParameterizedTest
+    @EnumSource(CrashPolicy.class)
+    @DisplayName(
+            "make the old base or the new one, whole, if the power fails at any operation of a copy and its install")
+    void crashAtEachOperationOfCopy(CrashPolicy policy) {
+        Path root = Path.of("/data");
+        Builder leader = new Builder(shelf, new PackLimits(1 << 20, 2, 2, 100));
+        History log = new History().append("a=1", "b=" + "v".repeat(9_000));
+        Manifest old = leader.pack(log).manifest();
+        SimulatedDisk withOld = new SimulatedDisk(2);
+        copyAndHold(old, new BaseFiles(withOld, root));
+        leader.pack(log.append("a=2", "c=1", "d=1")).sweep(0);
+        Manifest next = leader.manifest().withSnapshot(Base.putSnapshot(shelf, leader.nextName(), SNAPSHOT));
+
+        for (int operation = 1; ; operation++) {
+            SimulatedDisk failing = withOld.snapshot(operation);
+            failing.setCrashPolicy(policy);
+            failing.crashAfter(operation);
+            try {
+                copyAndHold(next, new BaseFiles(failing, root));
+                assertTrue(operation > 30, "operations: " + operation);
+                return;
+            } catch (SimulatedCrash crash) {
+                BaseFiles member = new BaseFiles(failing.reopen(), root);
+                HeldBase held = member.open(1, 0);
+
+                assertTrue(List.of(old, next).contains(held.manifest()), "operation " + operation);
+                assertEquals(List.of(), held.base().orElseThrow().findDamage(Progress.NONE), "operation " + operation);
+                copyAndHold(next, member);
+                assertEquals(next.allFiles().size(), member.shelfOf(1).list().size(), "operation " + operation);
+                assertEquals(leader.items(), new Builder(member.shelfOf(1), PackLimits.DEFAULT).items());
+            }
+        }
     }
 
     @Test

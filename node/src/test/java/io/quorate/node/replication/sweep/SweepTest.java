@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -195,6 +196,7 @@ class SweepTest {
     }
 
     @Test
+    @Tag("scenarios")
     @DisplayName("handles a million keys in a heap that is smaller than their hashes")
     void memoryIsFixed(@TempDir Path directory) throws Exception {
         Path output = directory.resolve("output");
