@@ -267,4 +267,19 @@ class RecordStreamTest {
 
         assertResponse(next, 200);
     }
+
+    @Test
+    @DisplayName("keeps the text of level 3 for an event's id below the swept offset")
+    void sweptOffsetInId() throws Exception {
+        node = new ScriptedNode();
+        Socket client = node.send(FOLLOW + "&maxRecords=1", "Last-Event-ID: 7:42@3~500");
+        ReadResponse.Builder response = records(42, 900, "a").toBuilder().setSweptOffset(500);
+        response.getRecordsBuilder(0).setGeneration(3);
+
+        ReadRequest asked = (ReadRequest) node.nextCall().respond(response.build()).request;
+
+        assertEquals(
+                List.of(42L, 3L, 500L), List.of(asked.getOffset(), asked.getLastGeneration(), asked.getSweptOffset()));
+        assertResponse(client, 200, "\nid:7:43@3~500\n");
+    }
 }

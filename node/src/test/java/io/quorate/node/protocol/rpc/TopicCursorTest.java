@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.protocol.rpc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@DisplayName("The cursor of a topic")
+class TopicCursorTest {
+    @ParameterizedTest(name = "with the swept offset {0}")
+    @CsvSource({"0, AQcCKwoCAwIAAaJui58", "500, AQcCKwoCAwIAAcoDAEdVfes"})
+    @DisplayName("keeps its text, which earlier releases can read unless a swept offset is above its position")
+    void fixture(long sweptOffset, String text) throws Exception {
+        TopicCursor cursor = TopicCursor.parse("", "table", 7, 2);
+        cursor.set(0, 42, 3);
+        cursor.set(1, 9, 5);
+        cursor.setSweptOffset(0, sweptOffset);
+        cursor.setSweptOffset(1, 9);
+
+        TopicCursor read = TopicCursor.parse(text, "table", 7, 2);
+
+        assertEquals(text, cursor.toText());
+        assertEquals(text, read.toText());
+        assertEquals(sweptOffset, read.sweptOffset(0));
+    }
+}
