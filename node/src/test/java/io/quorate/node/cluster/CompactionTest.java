@@ -289,6 +289,30 @@ class CompactionTest {
     }
 
     @Test
+    @DisplayName("notes no trim in a manifest that names an earlier last entry, or a follower would serve it as a hole")
+    void trimDuringStep() {
+        CompactedTopic topic = new CompactedTopic(cluster, EAGER);
+        VirtualNode leader = topic.leader();
+        leader.slowReads(4_000);
+        topic.overwrite(10, 1);
+        topic.await("a pack", () -> leader.disk().list(topic.baseDirectory()).stream()
+                .anyMatch(file -> file.endsWith(".pack")));
+        cluster.run(100);
+
+        cluster.trim(TABLE, 5).value();
+        long trimIndex = leader.sources()
+                .replicas()
+                .reports()
+                .view(topic.groupId)
+                .orElseThrow()
+                .appliedIndex();
+
+        topic.await("a base", () -> topic.base(leader).floor() > 0);
+        assertTrue(topic.base(leader).manifest().lastEntry().index() < trimIndex);
+        assertEquals(0, topic.base(leader).manifest().startOffset());
+    }
+
+    @Test
     @DisplayName("with the policy delete too, counts its packs towards its size")
     void retentionBySize() {
         CompactedTopic topic = new CompactedTopic(cluster, EAGER);

@@ -53,6 +53,7 @@ final class VirtualNode {
         boolean alive = true;
         boolean diskHangs;
         boolean flushesAtOnce;
+        long readNanos = READ_NANOS;
         int readTasks;
         int backgroundTasks;
         int heldFrom = Integer.MAX_VALUE;
@@ -114,7 +115,7 @@ final class VirtualNode {
 
         void read(Runnable task) {
             readTasks++;
-            executor(READ_NANOS).execute(task);
+            executor(readNanos).execute(task);
         }
 
         void background(Runnable task) {
@@ -367,6 +368,11 @@ final class VirtualNode {
         List<Runnable> late = List.copyOf(process.hanging);
         process.hanging.clear();
         late.forEach(process::flush);
+    }
+
+    /** Makes each task of the read thread wait this long. */
+    void slowReads(long millis) {
+        process.readNanos = millis * 1_000_000;
     }
 
     /** The number of background tasks submitted since the node started. */

@@ -12,8 +12,6 @@ import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.sweep.Step;
 import io.quorate.node.seam.GuardedLoop;
-import io.quorate.raft.log.EntryId;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -164,16 +162,7 @@ final class StepRun {
 
     private void awaitMembers(Step done, long sinceNanos) {
         if (!plan.awaitsMembers() || members.awaited().isEmpty()) {
-            isWaiting = true;
-            // The manifest must know each break that its last entry has passed, and the search sees at least these.
-            EntryId applied = replica.appliedId();
-            resume(() -> {
-                isWaiting = true;
-                partition
-                        .log()
-                        .findAllBreaks(found -> resume(
-                                () -> found.ifOkOrElse(breaks -> install(done, applied, breaks), refusal -> giveUp())));
-            });
+            install(done);
         } else if (members.nowNanos() - sinceNanos < LONGEST_WAIT * members.patienceNanos()) {
             pause(LOOK_NANOS, () -> awaitMembers(done, sinceNanos));
         } else {
@@ -181,9 +170,17 @@ final class StepRun {
         }
     }
 
-    private void install(Step done, EntryId applied, List<Manifest.Break> breaks) {
-        Manifest next = done.applyTo(replica.base().manifest().successor(plan.name(), applied));
-        local.install(plan.finish().apply(next.withBreaks(breaks)), () -> end(Outcome.HELD), this::fail);
+    /** The manifest is made at once, because its last entry must cover each trim that it notes. */
+    private void install(Step done) {
+        Manifest next = plan.finish()
+                .apply(done.applyTo(replica.base().manifest().successor(plan.name(), replica.appliedId())));
+        isWaiting = true;
+        // The manifest must know each break that its last entry has passed, and the search sees at least these.
+        partition
+                .log()
+                .findAllBreaks(found -> resume(() -> found.ifOkOrElse(
+                        breaks -> local.install(next.withBreaks(breaks), () -> end(Outcome.HELD), this::fail),
+                        refusal -> giveUp())));
     }
 
     /** A step that throws has changed nothing. All replicas would throw alike, so this one must not fail by it. */
