@@ -3,23 +3,31 @@ package io.quorate.sim.check;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.invariant.Invariant;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
 /** Checks each base that a replica of one partition takes: what it may have dropped, and when. */
 public final class BaseChecker {
     /** The marks of a base; see {@link io.quorate.node.api.Marks}. */
     public record Held(long floor, long sweptOffset, long horizon) {
-        private static final Held NONE = new Held(0, 0, 0);
+        public static Held of(Manifest manifest) {
+            return new Held(manifest.floor(), manifest.sweptOffset(), manifest.horizon());
+        }
     }
 
-    private final long groupId;
-    private final Map<NodeId, Held> held = new TreeMap<>();
+    private final GroupOracle oracle;
+    private final Map<NodeId, Manifest> held = new TreeMap<>();
+    private final Set<NodeId> neededSnapshot = new TreeSet<>();
     private final Map<NodeId, Long> mostSwept = new TreeMap<>();
 
     /** By swept offset: the voters when the first base reached it. */
@@ -33,8 +41,8 @@ public final class BaseChecker {
     private BooleanSupplier recordsAreTooYoung = () -> false;
     private BooleanSupplier tombstonesAreTooYoung = () -> false;
 
-    BaseChecker(long groupId) {
-        this.groupId = groupId;
+    BaseChecker(GroupOracle oracle) {
+        this.oracle = oracle;
     }
 
     /** From now on, the topic may be compacted. */
@@ -55,19 +63,44 @@ public final class BaseChecker {
 
     /** The last base that the member has taken. */
     public Held heldBy(NodeId member) {
-        return held.getOrDefault(member, Held.NONE);
+        return Held.of(held.getOrDefault(member, Manifest.NONE));
     }
 
-    void onBase(NodeId member, Held base, List<NodeId> voters) {
+    public long highestHorizon() {
+        return highestHorizon;
+    }
+
+    void onSnapshotNeeded(NodeId member) {
+        neededSnapshot.add(member);
+    }
+
+    void onDiskLost(NodeId node) {
+        held.keySet().removeIf(member -> MemberId.node(member).equals(node));
+    }
+
+    void onBase(NodeId member, Manifest manifest, boolean isNew, List<NodeId> voters) {
+        Held base = Held.of(manifest);
+        Manifest before = held.getOrDefault(member, Manifest.NONE);
+        require(
+                base.floor() >= before.floor(),
+                Invariant.KEPT_IS_EVERYWHERE,
+                "%s of group %d takes %s, but its floor was %d",
+                member,
+                oracle.groupId(),
+                base,
+                before.floor());
+        if (isNew && !manifest.name().equals(before.name())) {
+            checkLastEntry(member, manifest);
+        }
         require(
                 base.floor() <= (recordsAreTooYoung.getAsBoolean() ? 0 : compactableBelow),
                 Invariant.COMPACTS_ONLY_AS_SET,
                 "%s of group %d takes %s, but the records are too young, or came after compaction was switched off at offset %d",
                 member,
-                groupId,
+                oracle.groupId(),
                 base,
                 compactableBelow);
-        held.put(member, base);
+        held.put(member, manifest);
         mostSwept.merge(member, base.sweptOffset(), Math::max);
         if (votersAtSweep.ceilingKey(base.sweptOffset()) == null) {
             votersAtSweep.put(base.sweptOffset(), voters);
@@ -76,6 +109,30 @@ public final class BaseChecker {
             highestHorizon = base.horizon();
             checkHorizon(base, voters);
         }
+    }
+
+    private void checkLastEntry(NodeId member, Manifest base) {
+        EntryId last = base.lastEntry();
+        require(
+                last.index() <= oracle.lastIndex()
+                        && oracle.committed().get((int) last.index() - 1).id().equals(last)
+                        && oracle.committed().get((int) last.index() - 1).nextOffset() >= base.floor()
+                        && oracle.lowWatermarkAt(last.index()) >= base.startOffset(),
+                Invariant.BASE_FOLLOWS_THE_LOG,
+                "%s of group %d takes a base from offset %d to %d, which does not follow from the log up to %s",
+                member,
+                oracle.groupId(),
+                base.startOffset(),
+                base.floor(),
+                last);
+        require(
+                oracle.appliedBy(member) >= last.index() || neededSnapshot.contains(member),
+                Invariant.BASE_FOLLOWS_THE_LOG,
+                "%s of group %d takes a base of %s, but has applied only index %d, and needs no snapshot",
+                member,
+                oracle.groupId(),
+                last,
+                oracle.appliedBy(member));
     }
 
     private void checkHorizon(Held base, List<NodeId> voters) {
@@ -88,7 +145,7 @@ public final class BaseChecker {
                 unswept.isEmpty() && !tombstonesAreTooYoung.getAsBoolean(),
                 Invariant.TOMBSTONE_STAYS_ITS_TIME,
                 "group %d has %s, but its tombstones are too young, or the members %s have had no sweep over them",
-                groupId,
+                oracle.groupId(),
                 base,
                 unswept);
     }

@@ -3,6 +3,7 @@ package io.quorate.sim.check;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Membership;
@@ -14,6 +15,7 @@ import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.AppendRequest;
+import io.quorate.raft.message.InstallSnapshot;
 import io.quorate.raft.message.Message;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -187,6 +189,7 @@ public final class ClusterChecker {
 
     /** Notes that a stopped node is about to get an empty disk. */
     public void onDiskLost(NodeId node) {
+        oracles().forEach(oracle -> oracle.bases().onDiskLost(node));
         models.forEach((groupId, model) -> model.membersOn(node).forEach(member -> disks.onLost(member, groupId)));
         disks.onLost(node);
     }
@@ -222,6 +225,9 @@ public final class ClusterChecker {
     /** A replica is in quarantine until its log is repaired. */
     public void onQuarantined(NodeId node, long groupId) {
         model(groupId).ifPresent(model -> model.quarantined(node));
+        if (isChecked(groupId)) {
+            oracle(groupId).bases().onSnapshotNeeded(node);
+        }
     }
 
     public void onPersist(NodeId node, long groupId, Persist persist) {
@@ -250,6 +256,9 @@ public final class ClusterChecker {
             Message message = sent instanceof AppendRequest append
                     ? oracle(groupId).losses().asWritten(append)
                     : sent;
+            if (sent instanceof InstallSnapshot) {
+                oracle(groupId).bases().onSnapshotNeeded(to);
+            }
             boolean hadOneVoter = model(groupId).filter(GroupModel::hadOneVoter).isPresent();
             wire.onSend(from, to, groupId, message, hadOneVoter);
             model(groupId).ifPresent(model -> model.send(from, to, message));
@@ -303,10 +312,10 @@ public final class ClusterChecker {
         }
     }
 
-    /** A replica holds a new base, or has found one on its disk. */
-    public void onBase(NodeId member, long groupId, BaseChecker.Held base) {
+    /** @param isNew false if the replica has found the base on its disk */
+    public void onBase(NodeId member, long groupId, Manifest base, boolean isNew) {
         if (isChecked(groupId)) {
-            oracle(groupId).bases().onBase(member, base, replicas(groupId));
+            oracle(groupId).bases().onBase(member, base, isNew, replicas(groupId));
         }
     }
 

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -36,10 +37,13 @@ public final class GroupOracle {
     private long trimmedTo;
     private long lowWatermark;
 
+    /** By the index of each trim. */
+    private final NavigableMap<Long, Long> lowWatermarks = new TreeMap<>(Map.of(0L, 0L));
+
     GroupOracle(long groupId) {
         this.groupId = groupId;
         this.losses = new AcceptedLosses(groupId);
-        this.bases = new BaseChecker(groupId);
+        this.bases = new BaseChecker(this);
     }
 
     /** Lets the writers use this many keys, and lets readers meet holes. Call it before the first record. */
@@ -169,6 +173,7 @@ public final class GroupOracle {
             // A trim command (docs/internals/formats.md): version, kind, low-water mark, first index.
             long trimmedFrom = entry.payload().asReadOnlyBuffer().getLong(2);
             lowWatermark = Math.max(lowWatermark, Math.min(trimmedFrom, nextOffset));
+            lowWatermarks.put(entry.index(), lowWatermark);
         }
     }
 
@@ -203,6 +208,11 @@ public final class GroupOracle {
     /** The low-water mark according to the committed trim commands. */
     public long lowWatermark() {
         return lowWatermark;
+    }
+
+    /** The low-water mark of a replica that has applied the entries up to this index. */
+    long lowWatermarkAt(long index) {
+        return lowWatermarks.floorEntry(index).getValue();
     }
 
     /** Notes an acknowledged trim. Later linearizable reads must return nothing below this offset. */

@@ -215,17 +215,17 @@ public enum RareState {
     ACTION_AUDITED,
     REFUSAL_AUDITED,
     BASE_SWEPT,
-    TOMBSTONE_REMOVED,
+    TOMBSTONE_REMOVED(400),
     /** A member that was away or is new has got its records from a base, because the leader's log lacks them. */
     SNAPSHOT_INSTALLED_ON_BASE,
-    PACK_ROTTED(600),
+    BASE_ROTTED,
     COMPACTION_SWITCHED_OFF,
     /** A reader's records, some of which compaction had removed, were folded and compared with the history. */
     TABLE_READ_WITH_HOLES,
     READER_MISSED_DELETES(600),
     VALUE_FOUND_IN_BASE,
     /** The faults had ended, and no file had a value that was replaced or deleted. */
-    VALUES_ERASED,
+    VALUES_ERASED(400),
 
     // From here on, only the runs with an operator reach the states.
     OPERATOR_WAS_REFUSED(60),
@@ -256,7 +256,7 @@ public enum RareState {
     /** A group had lost most of its disks when the faults ended. */
     RECOVERY_WAS_NEEDED(200),
     READER_TOLD_OF_BREAK(60),
-    COMPACTED_TOPIC_CHECKED(60);
+    COMPACTED_TOPIC_CHECKED(120);
 
     private final int surelyMetBy;
 

@@ -105,6 +105,7 @@ public final class FaultActor {
             case HANG -> hang(fault);
             case FILL -> fill(fault);
             case ROT -> rot(nodes.get(fault.intOf("node") - 1), fault);
+            case ROT_BASE -> whenUp(fault, node -> rotBase(node, fault));
             case ROT_RECORD -> damage.rot(fault);
             case FORCE_FAILS -> whenUp(fault, node -> failForce(node, fault));
             case SET_CLOCK -> setClock(fault);
@@ -262,6 +263,19 @@ public final class FaultActor {
         }
         node.disk().rot(fault.longOf("where"), fault.longOf("sector") == 1).ifPresent(where -> {
             sightings.met(RareState.STORED_BYTES_ROTTED);
+            timeline.note(time.nowNanos(), node.id().value(), "! ROT " + where);
+        });
+    }
+
+    private void rotBase(SimulatedNode node, Fault fault) {
+        if (!diskReplacement.mayBeDamaged(node)) {
+            return;
+        }
+        if (fault.intOf("down") >= 0) {
+            crash(node, new AfterCrash(fault.intOf("down"), -1));
+        }
+        node.disk().rotBase(fault.longOf("group"), fault.longOf("where")).ifPresent(where -> {
+            sightings.met(RareState.BASE_ROTTED);
             timeline.note(time.nowNanos(), node.id().value(), "! ROT " + where);
         });
     }

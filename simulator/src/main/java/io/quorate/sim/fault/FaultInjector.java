@@ -54,6 +54,15 @@ public final class FaultInjector {
     private static final int ELECTION_TO_CUT_MILLIS_MAX = 300;
     private static final int SNAPSHOT_PIECE_CRASH_ONE_IN = 20;
     private static final int SNAPSHOT_PIECE_TO_CRASH_MICROS_MAX = 20_000;
+    private static final int BASE_ROTS_IN_ONE_RUN_OF = 2;
+    private static final int BASE_ROTS_ONE_IN = 8;
+    private static final int BASE_TO_ROT_MILLIS_MAX = 500;
+    private static final int BASE_CRASH_ONE_IN = 20;
+    private static final int BASE_OPERATIONS_MAX = 30;
+    private static final int ABSENCE_IN_ONE_RUN_OF = 2;
+    private static final int ABSENCE_AT_ONE_BASE_IN = 3;
+    private static final int ABSENCE_MILLIS = 4_000;
+    private static final int SWITCH_CUT_MILLIS = 2_000;
 
     private final VirtualTime time;
     private final int nodes;
@@ -75,6 +84,8 @@ public final class FaultInjector {
     /** Mean time between two cases of rot; 0: never. */
     private final int rotMillis;
 
+    private final boolean rotsBases;
+
     /** Mean time between two lost disks; 0: never. */
     private final int lossMillis;
     /** Mean time between two swaps of disks; 0: never. */
@@ -95,10 +106,12 @@ public final class FaultInjector {
     private final int flipMillis;
 
     private final Prng flipPrng;
+    private final Prng basePrng;
 
     private final PlotFaults plot;
 
     private final List<Fault> injected = new ArrayList<>();
+    private boolean wantsAbsence;
     private boolean active;
     private boolean scripted;
 
@@ -113,6 +126,7 @@ public final class FaultInjector {
             Prng lossPrng,
             Prng clockPrng,
             Prng stallPrng,
+            Prng basePrng,
             PlotFaults plot) {
         this.plot = plot;
         this.time = time;
@@ -127,6 +141,7 @@ public final class FaultInjector {
         this.lossPrng = lossPrng;
         this.clockPrng = clockPrng;
         this.stallPrng = stallPrng;
+        this.basePrng = basePrng;
         this.clockMillis = clockPrng.nextInt(CLOCK_SET_IN_ONE_RUN_OF) == 0 && !plot.setsClocks()
                 ? LOSS_MILLIS_MIN + clockPrng.nextInt(LOSS_MILLIS_MAX - LOSS_MILLIS_MIN)
                 : 0;
@@ -136,6 +151,8 @@ public final class FaultInjector {
         this.rotMillis = canBeRepaired && rotPrng.nextInt(ROT_IN_ONE_RUN_OF) == 0
                 ? ROT_MILLIS_MIN + rotPrng.nextInt(ROT_MILLIS_MAX - ROT_MILLIS_MIN)
                 : 0;
+        this.rotsBases = canBeRepaired && basePrng.nextInt(BASE_ROTS_IN_ONE_RUN_OF) == 0;
+        this.wantsAbsence = canBeRepaired && basePrng.nextInt(ABSENCE_IN_ONE_RUN_OF) == 0;
         this.lossMillis = canBeRepaired && lossPrng.nextInt(LOSS_IN_ONE_RUN_OF) == 0
                 ? LOSS_MILLIS_MIN + lossPrng.nextInt(LOSS_MILLIS_MAX - LOSS_MILLIS_MIN)
                 : 0;
@@ -407,6 +424,50 @@ public final class FaultInjector {
                     Kind.SLOW_LINK, leader, target, upTo(TRANSFER_DELAY_MILLIS_MAX), upTo(TRANSFER_SLOW_MILLIS_MAX)));
             inject(fault(Kind.FILL, target, FULL_DISK_FREE_MIB_MIN, upTo(disk.fillMillisMax())));
         }
+    }
+
+    /**
+     * A new base may be the only one that reaches its floor. Sometimes its node stays away for longer than the others wait,
+     * or it rots, or the power fails as the old files go.
+     */
+    public void onBase(int node, long groupId) {
+        if (drawsFaults() && wantsAbsence && basePrng.nextInt(ABSENCE_AT_ONE_BASE_IN) == 0) {
+            wantsAbsence = false;
+            schedule(fault(Kind.CRASH, node, ABSENCE_MILLIS, -1));
+        } else if (drawsFaults() && rotsBases && basePrng.nextInt(BASE_ROTS_ONE_IN) == 0) {
+            int delayMillis = basePrng.nextInt(2) * basePrng.nextInt(BASE_TO_ROT_MILLIS_MAX);
+            // Only a start reads the manifest.
+            int downMillis = basePrng.nextInt(2) == 0 ? upTo(options.restartMillisMax()) : -1;
+            schedule(Fault.of(
+                    time.nowNanos() + delayMillis * 1_000_000L,
+                    Kind.ROT_BASE,
+                    node,
+                    groupId,
+                    basePrng.nextLong(),
+                    downMillis));
+        } else if (hitsThisMoment(options.diskCrashMillis(), BASE_CRASH_ONE_IN)) {
+            inject(fault(
+                    Kind.DISK_CRASH,
+                    node,
+                    prng.nextInt(BASE_OPERATIONS_MAX),
+                    upTo(options.restartMillisMax()),
+                    recovery()));
+        }
+    }
+
+    /** A setting is about to change. Keeps these nodes from hearing of it, while they still reach their followers. */
+    public void onSettingChange(int registryLeader, List<Integer> partitionLeaders) {
+        long links = partitionLeaders.stream()
+                .filter(node -> node != registryLeader)
+                .mapToLong(node -> FaultActor.link(registryLeader, node) | FaultActor.link(node, registryLeader))
+                .reduce(0, (all, more) -> all | more);
+        if (drawsFaults() && links != 0) {
+            inject(fault(Kind.CUT, links, 0, SWITCH_CUT_MILLIS));
+        }
+    }
+
+    private boolean drawsFaults() {
+        return active && !scripted && !plot.isAlone();
     }
 
     private boolean hitsThisMoment(int meanMillis, int oneIn) {

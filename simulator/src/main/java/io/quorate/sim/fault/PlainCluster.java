@@ -193,6 +193,9 @@ public final class PlainCluster {
         public void onTransfer(int node, int target) {}
 
         @Override
+        public void onBase(int node, long groupId) {}
+
+        @Override
         public void onPowerLost(int node) {}
     }
 }

@@ -63,6 +63,8 @@ public enum Invariant {
     OFFSETS_DENSE,
     /** P2: the log and the base of each replica together cover all records that are not trimmed, also on its disk. */
     KEPT_IS_EVERYWHERE,
+    /** The last entry of a base covers all that has shaped it. Only a replica that needs a snapshot takes a base before that entry. */
+    BASE_FOLLOWS_THE_LOG,
     /** A reader misses only records that a later one below the floor replaces, and tombstones below the horizon. */
     ONLY_REPLACED_IS_DROPPED,
     /** No record is served that one below the swept offset replaces. */

@@ -12,6 +12,7 @@ import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.logstore.sim.SimulatedDisk.Operation;
 import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.BaseFile;
 import io.quorate.node.replication.base.DirectoryShelf;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.raft.Prng;
@@ -31,6 +32,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +46,7 @@ public final class MachineDisk {
     /** From the format of the log store. Headers do not rot here; a separate test covers a lost header. */
     public static final int SEGMENT_HEADER_BYTES = 4096;
 
+    private static final Pattern SEGMENT = Pattern.compile("\\d{20}\\.log");
     private static final int SECTOR_BYTES = 512;
     private static final int JOURNAL_ROTS_ONE_IN = 4;
 
@@ -371,12 +375,18 @@ public final class MachineDisk {
         return Base.newestOn(new DirectoryShelf(current.forcedOnly(baseOf(groupId)), baseOf(groupId)));
     }
 
-    /** Flips a bit in a file of a base. Returns false if that place is not durable. */
-    public boolean rotBase(long groupId, String name, Prng where) {
-        Path file = baseOf(groupId).resolve(name);
-        boolean rotted = current.rot(file, where.nextInt(current.contents(file).length), 1, 1 << where.nextInt(8));
-        everRotted |= rotted;
-        return rotted;
+    /** Flips a bit in the manifest of a base or in another of its files, and returns that file. */
+    public Optional<Path> rotBase(long groupId, long where) {
+        Prng place = new Prng(where);
+        return forcedBase(groupId).map(Base::manifest).flatMap(manifest -> {
+            List<BaseFile> files = place.nextInt(2) == 0 ? List.of(manifest.file()) : manifest.allFiles();
+            BaseFile picked = files.get(place.nextInt(files.size()));
+            Path file = baseOf(groupId).resolve(picked.name());
+            boolean rotted = filesOfBase(groupId).contains(picked.name())
+                    && current.rot(file, place.nextInt((int) picked.bytes()), 1, 1 << place.nextInt(8));
+            everRotted |= rotted;
+            return rotted ? Optional.of(file) : Optional.empty();
+        });
     }
 
     /** Passes on every file of the data directory, with its bytes as text. */
@@ -406,11 +416,18 @@ public final class MachineDisk {
 
     /** The first index of the newest segment of a group's log; 0 if there is none. */
     public long newestSegment(long groupId) {
+        return segments(groupId).max().orElse(0);
+    }
+
+    /** The first index of the oldest segment of a group's log; 0 if there is none. */
+    public long oldestSegment(long groupId) {
+        return segments(groupId).min().orElse(0);
+    }
+
+    private LongStream segments(long groupId) {
         return current.list(DATA_DIRECTORY.resolve("groups").resolve(Long.toString(groupId))).stream()
-                .filter(name -> name.matches("\\d{20}\\.log"))
-                .mapToLong(name -> Long.parseLong(name.substring(0, 20)))
-                .max()
-                .orElse(0);
+                .filter(SEGMENT.asMatchPredicate())
+                .mapToLong(name -> Long.parseLong(name.substring(0, 20)));
     }
 
     /**

@@ -5,7 +5,7 @@ import io.quorate.logstore.Damage;
 import io.quorate.logstore.DiskFullException;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.LostRecords;
-import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.FollowerCause;
@@ -78,9 +78,7 @@ final class NodeObserver implements ReplicaObserver {
         world.verdict().judge(() -> world.checker().onOpened(member, groupId, membership));
         // The last process may have ended before it could report its base.
         if (!disk.filesOfBase(groupId).isEmpty()) {
-            disk.forcedBase(groupId)
-                    .map(Base::manifest)
-                    .ifPresent(found -> onBase(groupId, found.floor(), found.sweptOffset(), found.horizon()));
+            disk.forcedBase(groupId).ifPresent(found -> onBase(groupId, found.manifest(), false));
         }
     }
 
@@ -257,14 +255,20 @@ final class NodeObserver implements ReplicaObserver {
     }
 
     @Override
-    public void onBase(long groupId, long floor, long sweptOffset, long horizon) {
-        BaseChecker.Held base = new BaseChecker.Held(floor, sweptOffset, horizon);
-        world.trace().fold(id + " " + base);
-        note("g" + groupId + " has the base " + base);
-        if (sweptOffset > 0) {
-            world.sightings().met(horizon > 0 ? RareState.TOMBSTONE_REMOVED : RareState.BASE_SWEPT);
+    public void onBase(long groupId, Manifest manifest) {
+        onBase(groupId, manifest, true);
+    }
+
+    private void onBase(long groupId, Manifest manifest, boolean isNew) {
+        world.trace().fold(manifest.name().random());
+        if (world.timeline().isKept()) {
+            note("g" + groupId + " has the base " + manifest.name() + " " + BaseChecker.Held.of(manifest));
         }
-        world.verdict().judge(() -> world.checker().onBase(member(groupId), groupId, base));
+        if (manifest.sweptOffset() > 0) {
+            world.sightings().met(manifest.horizon() > 0 ? RareState.TOMBSTONE_REMOVED : RareState.BASE_SWEPT);
+        }
+        world.verdict().judge(() -> world.checker().onBase(member(groupId), groupId, manifest, isNew));
+        world.moments().onBase(id.value(), groupId);
     }
 
     @Override

@@ -118,6 +118,9 @@ public final class SimulatedNode {
         /** The node is about to transfer a leadership. */
         void onTransfer(int node, int target);
 
+        /** A replica on the node has changed to a base, or has found one on its disk. */
+        void onBase(int node, long groupId);
+
         /** The node's machine has lost power. */
         void onPowerLost(int node);
     }

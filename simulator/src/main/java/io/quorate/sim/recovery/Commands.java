@@ -12,6 +12,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.feature.Feature;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
@@ -39,7 +40,7 @@ final class Commands {
     private final boolean compacts;
     private int topics;
 
-    /** @param compacts whether two topics of three are compacted */
+    /** @param compacts whether two topics of three are compacted, once the cluster allows that */
     Commands(UncheckedCluster cluster, ClusterClients clients, Faults faults, boolean compacts) {
         this.compacts = compacts;
         this.cluster = cluster;
@@ -137,7 +138,11 @@ final class Commands {
     }
 
     void createTopic(int replicas) {
-        boolean isCompacted = compacts && topics % 3 != 2;
+        boolean isCompacted = compacts
+                && topics % 3 != 2
+                && cluster.registry()
+                        .filter(registry -> registry.featureLevel() >= Feature.COMPACTION.level())
+                        .isPresent();
         String name = isCompacted ? KeyedRecords.topic(topics++) : "topic-" + topics++;
         TopicSettings settings = isCompacted ? KeyedRecords.SETTINGS : TopicSettings.DEFAULT;
         this.<ClusterView.TopicView>send(

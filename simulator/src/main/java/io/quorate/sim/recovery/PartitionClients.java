@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 /** An idempotent writer and a reader of one partition. They remember what they were told, and check it later. */
 final class PartitionClients {
     private static final int VALUE_BYTES_MAX = 600;
+    private static final int PAUSES_ONE_IN = 30;
 
     private final TopicPartition partition;
     private final Prng prng;
@@ -47,6 +48,9 @@ final class PartitionClients {
     private final List<StoredBatch> seen = new ArrayList<>();
 
     private long horizon;
+
+    /** Whether the reader waits for the next check. By then, its position and the breaks after it may be in the base. */
+    private boolean pauses;
 
     private long acknowledged;
     private long producerId;
@@ -131,6 +135,10 @@ final class PartitionClients {
 
     /** Lets the reader go on at any replica. */
     void read(NodeApi node) {
+        pauses |= isCompacted() && !seen.isEmpty() && prng.nextInt(PAUSES_ONE_IN) == 0;
+        if (pauses) {
+            return;
+        }
         int before = seen.size();
         read(node, position(), 0, ReadConsistency.LOCAL, result -> {
             if (result instanceof Result.Ok<List<StoredBatch>> more && seen.size() == before) {
@@ -248,6 +256,7 @@ final class PartitionClients {
                 position(),
                 isWarned ? "is warned without a reason" : "crosses a break unwarned");
         seen.clear();
+        pauses = false;
         return isWarned;
     }
 

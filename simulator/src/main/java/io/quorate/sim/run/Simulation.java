@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.run;
 
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.Prng;
@@ -102,6 +103,7 @@ public final class Simulation {
     private final Workload workload;
     private final Optional<ConsumerGroups> consumers;
     private final Optional<ClosedCluster> users;
+    private final Optional<CompactedTopic> table;
     private final Convergence convergence;
     private long events;
 
@@ -185,9 +187,10 @@ public final class Simulation {
                 ? Optional.of(new ClosedCluster(nodes, workload, clients, new Prng(scenario.seed() ^ USER_SALT)))
                 : Optional.empty();
         users.ifPresent(workload::add);
-        if (scenario.hasCompaction()) {
-            workload.giveFirstTopicTo(new CompactedTopic(nodes, clients, trueTime, tablePrng));
-        }
+        table = scenario.hasCompaction()
+                ? Optional.of(new CompactedTopic(nodes, clients, trueTime, tablePrng, this::onSettingChange))
+                : Optional.empty();
+        table.ifPresent(workload::giveFirstTopicTo);
         Prng lingerPrng = new Prng(scenario.seed() ^ LINGER_SALT);
         if (lingerPrng.nextInt(LINGERERS_IN_ONE_RUN_OF) == 0
                 && !scenario.reductions().contains(Reduction.NO_PLAIN_WRITERS)) {
@@ -225,6 +228,7 @@ public final class Simulation {
                 new Prng(scenario.seed() ^ LOSS_SALT),
                 new Prng(scenario.seed() ^ CLOCK_SALT),
                 new Prng(scenario.seed() ^ STALL_SALT),
+                tablePrng.split(),
                 new PlotFaults(
                         time,
                         scenario.plot(),
@@ -268,6 +272,7 @@ public final class Simulation {
         workload.start();
         if (scenario.plot() == Plot.NONE) {
             consumers.ifPresent(groups -> giveHeadStart(groups::wantHeadStart));
+            table.ifPresent(topic -> giveHeadStart(topic::wantsHeadStart));
         }
         users.ifPresent(cluster -> giveHeadStart(cluster::wantsHeadStart));
         faults.start(scenario.faults());
@@ -296,7 +301,7 @@ public final class Simulation {
                 sightings);
     }
 
-    /** Holds the faults back until the groups or users work. Otherwise they would often end before that. */
+    /** Holds the faults back until the groups, users or compacted topics work. Otherwise they would often end before that. */
     private void giveHeadStart(BooleanSupplier wanted) {
         long firstScriptedNanos = scenario.faults().orElse(List.of()).stream()
                 .mapToLong(Fault::atNanos)
@@ -355,6 +360,15 @@ public final class Simulation {
                 .toList();
     }
 
+    private void onSettingChange() {
+        nodes.stream()
+                .filter(node -> node.api()
+                        .filter(api -> api.view().metadata().role() == ClusterView.ReplicaRole.LEADER)
+                        .isPresent())
+                .findFirst()
+                .ifPresent(leader -> faults.onSettingChange(leader.id().value(), leadersOfPartitions()));
+    }
+
     private final class Moments implements SimulatedNode.Moments {
         @Override
         public void onTruncation(int node) {
@@ -380,6 +394,12 @@ public final class Simulation {
         @Override
         public void onTransfer(int node, int target) {
             faults.onTransfer(node, target);
+        }
+
+        @Override
+        public void onBase(int node, long groupId) {
+            table.ifPresent(topic -> topic.onBase(node, groupId));
+            faults.onBase(node, groupId);
         }
 
         @Override

@@ -62,6 +62,8 @@ public record Fault(long atNanos, Kind kind, List<Long> arguments) {
          * A bit flips in a log of the node. With {@code sector}, a sector of a sealed segment becomes zeros instead.
          */
         ROT("node", "where", "sector"),
+        /** A bit flips in a file of a replica's base. Unless {@code down} is -1, its process ends first. */
+        ROT_BASE("node", "group", "where", "down"),
         /**
          * One record rots on a majority of its replicas, or on {@code all}. The operator then tries to accept the loss.
          */

@@ -72,7 +72,18 @@ public record SimulationOptions(
             int duplicatePermille,
             int latePermille,
             int lateMillisMax,
-            boolean reorders) {}
+            boolean reorders) {
+        private NetworkOptions milder(int times) {
+            return new NetworkOptions(
+                    latencyMicros / times,
+                    jitterMicros / times,
+                    lossPermille / times,
+                    duplicatePermille,
+                    latePermille / times,
+                    lateMillisMax,
+                    reorders);
+        }
+    }
 
     /**
      * Latencies and faults of disks.
@@ -100,7 +111,22 @@ public record SimulationOptions(
             int fillMillisMax,
             int readMicros,
             int reportMillisMax,
-            boolean forceFailures) {}
+            boolean forceFailures) {
+        private DiskOptions milder(int times) {
+            return new DiskOptions(
+                    flushMicros,
+                    flushJitterMicros / times,
+                    slowPermille / times,
+                    slowMillisMax,
+                    hangMillis * times,
+                    hangMillisMax,
+                    fillMillis * times,
+                    fillMillisMax,
+                    readMicros / times,
+                    reportMillisMax / times / times,
+                    forceFailures);
+        }
+    }
 
     /**
      * Faults of nodes and connections. A mean time of 0 turns that fault off.
@@ -128,7 +154,22 @@ public record SimulationOptions(
             int stopMillis,
             int resetMillis,
             boolean preferLeaders,
-            boolean atMoments) {}
+            boolean atMoments) {
+        private FaultOptions milder(int times) {
+            return new FaultOptions(
+                    crashMillis * times,
+                    diskCrashMillis * times,
+                    restartMillisMax,
+                    pauseMillis * times,
+                    pauseMillisMax,
+                    partitionMillis * times,
+                    partitionMillisMax,
+                    stopMillis * times,
+                    resetMillis * times,
+                    preferLeaders,
+                    atMoments);
+        }
+    }
 
     /**
      * Number and behaviour of clients.
@@ -266,7 +307,7 @@ public record SimulationOptions(
     private static final int PLENTY_BYTES = 1 << 20;
     private static final int TRIM_OFTEN_MILLIS = 400;
     private static final int SLOW_PAUSE_MILLIS = 300;
-    private static final int COMPACTING_FAULTY_MILLIS = 6_000;
+    private static final int COMPACTING_FAULTY_MILLIS = 5_000;
 
     /** The largest batch that the nodes accept. The writers' batches are much smaller. */
     public static final int MAX_BATCH_BYTES = 64 << 10;
@@ -510,8 +551,12 @@ public record SimulationOptions(
                 clockErrorMillisMax);
     }
 
-    /** A copy in which compaction gets far. Most such runs have no trims, which would leave it few records, and right clocks. */
+    /**
+     * A copy in which compaction gets far. Most such runs have fewer faults, or hardly a step would finish. Most have no
+     * trims, which would leave few records, and have right clocks.
+     */
     public SimulationOptions compacting(Prng prng) {
+        int milder = pick(prng, 1, 3, 6, 6);
         return new SimulationOptions(
                 nodes,
                 topics,
@@ -526,9 +571,9 @@ public record SimulationOptions(
                 maxInflightBytes,
                 loopTurnNanosMax,
                 clockDrift,
-                network,
-                disk,
-                faults,
+                network.milder(milder),
+                disk.milder(milder),
+                faults.milder(milder),
                 workload.writingSlowly().trimmingEvery(oneIn(prng, 2) ? workload.trimMillis() : 0),
                 blackout,
                 retentionMillis,

@@ -22,15 +22,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /** Looks at the files of one compacted partition on all machines: during the faults, and until they have settled. */
 final class BaseDisks {
-    private static final int PAUSE_MILLIS_MAX = 200;
-    private static final int ROTS_IN_ONE_RUN_OF = 3;
-    private static final int ROT_AT_ONE_LOOK_IN = 20;
+    private static final int PAUSE_MILLIS_MAX = 400;
 
     /** The end of a value of {@code BatchMaker}, without its padding: the partition, the writer and a number. */
     private static final Pattern VALUE = Pattern.compile("topic-0/[^#\\p{Cntrl}]{1,30}#\\d+");
@@ -40,42 +37,37 @@ final class BaseDisks {
     private final List<SimulatedNode> nodes;
     private final Clients clients;
     private final Prng prng;
-    private final BooleanSupplier finished;
-    private boolean mayRot;
+
+    /** The nodes whose check is scheduled. */
+    private final Set<NodeId> due = new TreeSet<>();
 
     /** The end of the log when the files were last found settled. */
     private long settledAt = -1;
 
-    BaseDisks(GroupOracle oracle, List<SimulatedNode> nodes, Clients clients, Prng prng, BooleanSupplier finished) {
+    BaseDisks(GroupOracle oracle, List<SimulatedNode> nodes, Clients clients, Prng prng) {
         this.oracle = oracle;
         this.groupId = oracle.groupId();
         this.nodes = nodes;
         this.clients = clients;
         this.prng = prng;
-        this.finished = finished;
-        this.mayRot = prng.nextInt(ROTS_IN_ONE_RUN_OF) == 0;
     }
 
-    void start() {
-        if (finished.getAsBoolean()) {
-            return;
+    /** Checks the disk at a moment at which its replica may have begun to trim its log. */
+    void checkSoon(SimulatedNode node) {
+        if (due.add(node.id())) {
+            clients.after(prng.nextInt(PAUSE_MILLIS_MAX), "look-at-base", () -> {
+                due.remove(node.id());
+                if (!node.disk().hasLostPower()) {
+                    clients.verdict().judge(() -> checkWhole(node.disk()));
+                }
+            });
         }
-        SimulatedNode node = nodes.get(prng.nextInt(nodes.size()));
-        MachineDisk disk = node.disk();
-        if (!disk.hasLostPower()) {
-            clients.verdict().judge(() -> checkWhole(disk));
-            // Only a start reads the manifest.
-            if (mayRot && (!node.isUp() || prng.nextInt(ROT_AT_ONE_LOOK_IN) == 0)) {
-                rot(disk);
-            }
-        }
-        clients.after(1 + prng.nextInt(PAUSE_MILLIS_MAX), "look-at-bases", this::start);
     }
 
     /** A power failure at this moment must leave every record that is not trimmed, in the log or in the base. */
     private void checkWhole(MachineDisk disk) {
-        long firstIndex = disk.forced(groupId).map(image -> image.firstIndex()).orElse(1L);
-        long firstOffset = firstIndex == 1
+        long firstIndex = disk.oldestSegment(groupId);
+        long firstOffset = firstIndex <= 1
                 ? 0
                 : oracle.committed().get((int) firstIndex - 2).nextOffset();
         if (firstOffset > oracle.lowWatermark()) {
@@ -86,28 +78,11 @@ final class BaseDisks {
                                     && found.missing().isEmpty())
                             .orElse(disk.everFilled()),
                     Invariant.KEPT_IS_EVERYWHERE,
-                    "a durable log of group %d begins at offset %d, above the low-water mark %d, and has the base %s",
+                    "a log of group %d begins at offset %d, above the low-water mark %d, and has the base %s",
                     groupId,
                     firstOffset,
                     oracle.lowWatermark(),
                     base.map(Base::manifest));
-        }
-    }
-
-    /** Damages one file, once, of which three replicas have a copy. */
-    private void rot(MachineDisk disk) {
-        boolean hitsManifest = prng.nextInt(2) == 0;
-        List<String> shared = disk.filesOfBase(groupId).stream()
-                .filter(name -> name.endsWith(".manifest") == hitsManifest)
-                .filter(name -> replicas().stream()
-                                .filter(node -> !node.disk().hasLostPower()
-                                        && node.disk().filesOfBase(groupId).contains(name))
-                                .count()
-                        >= 3)
-                .toList();
-        if (!shared.isEmpty() && disk.rotBase(groupId, shared.get(prng.nextInt(shared.size())), prng)) {
-            mayRot = false;
-            clients.sightings().met(RareState.PACK_ROTTED);
         }
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.table;
 
+import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.raft.Prng;
@@ -10,15 +11,17 @@ import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.SimulatedPartition;
 import io.quorate.sim.workload.TrueTime;
 import io.quorate.sim.workload.Workload;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 
 /** Compacts the first topic of a run, with tiny segments and lags, and adds the clients that only such a topic has. */
 public final class CompactedTopic implements Workload.FirstTopic {
     /** A lag that outlasts the run. */
     private static final long HOUR_MILLIS = 3_600_000;
 
-    private static final int TABLE_READERS = 2;
+    private static final int HEAD_START_MILLIS_MAX = 4_000;
 
     private final List<SimulatedNode> nodes;
     private final Clients clients;
@@ -30,11 +33,17 @@ public final class CompactedTopic implements Workload.FirstTopic {
     private final long deleteRetentionMillis;
     private final TopicSettings settings;
     private final CompactionSwitch setting;
-    private final List<BaseDisks> disks = new ArrayList<>();
+
+    /** By group id. */
+    private final Map<Long, BaseDisks> disks = new TreeMap<>();
+
+    private final Map<Long, ValueReader> valueReaders = new TreeMap<>();
 
     private boolean finished;
 
-    public CompactedTopic(List<SimulatedNode> nodes, Clients clients, TrueTime trueTime, Prng prng) {
+    /** @param beforeOff runs before compaction is switched off */
+    public CompactedTopic(
+            List<SimulatedNode> nodes, Clients clients, TrueTime trueTime, Prng prng, Runnable beforeOff) {
         this.nodes = nodes;
         this.clients = clients;
         this.trueTime = trueTime;
@@ -44,12 +53,12 @@ public final class CompactedTopic implements Workload.FirstTopic {
         maxLagMillis = Math.max(minLagMillis, prng.nextInt(3) == 0 ? pick(500L, 1_500L) : Long.MAX_VALUE);
         deleteRetentionMillis = pick(0L, 0L, 100L, 100L, 500L, HOUR_MILLIS);
         boolean beginsOn = prng.nextInt(5) > 0;
-        setting = new CompactionSwitch(beginsOn, !beginsOn || prng.nextInt(4) == 0, clients, prng.split());
+        setting = new CompactionSwitch(beginsOn, !beginsOn || prng.nextInt(4) == 0, clients, prng.split(), beforeOff);
         settings = clients.topicSettings()
                 .with(TopicSetting.CLEANUP_POLICY, pick("compact", "compact", "compact,delete"))
                 .with(TopicSetting.COMPACTION, beginsOn ? "on" : "off")
                 .with(TopicSetting.SEGMENT_BYTES, pick(1L << 10, 8L << 10, 1L << 30))
-                .with(TopicSetting.SEGMENT_MS, pick(200L, 1_000L, HOUR_MILLIS))
+                .with(TopicSetting.SEGMENT_MS, pick(200L, 200L, 1_000L, 1_000L, HOUR_MILLIS))
                 .with(TopicSetting.MIN_COMPACTION_LAG_MS, minLagMillis)
                 .with(TopicSetting.MAX_COMPACTION_LAG_MS, maxLagMillis)
                 .with(TopicSetting.DELETE_RETENTION_MS, deleteRetentionMillis)
@@ -72,13 +81,24 @@ public final class CompactedTopic implements Workload.FirstTopic {
         oracle.expectCompaction(keys);
         oracle.bases().expectLags(() -> outlastsTheRun(minLagMillis), () -> outlastsTheRun(deleteRetentionMillis));
         setting.add(partition);
-        for (int i = 0; i < TABLE_READERS; i++) {
-            new TableReader(partition, clients, prng.split(), () -> finished).start();
+        for (boolean sleeps : List.of(false, false, true)) {
+            new TableReader(partition, sleeps, clients, prng.split(), () -> finished).start();
         }
-        new ValueReader(partition, clients, prng.split(), () -> finished).start();
-        BaseDisks files = new BaseDisks(oracle, nodes, clients, prng.split(), () -> finished);
-        disks.add(files);
-        files.start();
+        ValueReader values = new ValueReader(partition, clients, prng.split(), () -> finished);
+        valueReaders.put(partition.groupId(), values);
+        values.start();
+        disks.put(partition.groupId(), new BaseDisks(oracle, nodes, clients, prng.split()));
+    }
+
+    /** A replica that has just got its base may be behind it, and may trim its log next. */
+    public void onBase(int node, long groupId) {
+        Optional.ofNullable(valueReaders.get(groupId)).ifPresent(values -> values.ask(node, ReadConsistency.LOCAL));
+        Optional.ofNullable(disks.get(groupId)).ifPresent(files -> files.checkSoon(nodes.get(node - 1)));
+    }
+
+    /** The topic can be created only once all nodes have been up. */
+    public boolean wantsHeadStart() {
+        return disks.isEmpty() && clients.time().nowMillis() < HEAD_START_MILLIS_MAX;
     }
 
     private boolean outlastsTheRun(long lagMillis) {
@@ -98,7 +118,7 @@ public final class CompactedTopic implements Workload.FirstTopic {
 
     @Override
     public void checkAgain() {
-        disks.forEach(BaseDisks::checkAgain);
+        disks.values().forEach(BaseDisks::checkAgain);
     }
 
     /** A record that got its time from a wrong clock may stay young for a year. So only right clocks promise progress. */
@@ -109,7 +129,7 @@ public final class CompactedTopic implements Workload.FirstTopic {
         }
         boolean erases = maxLagMillis < HOUR_MILLIS
                 && nodes.stream().allMatch(node -> node.clock().isRight());
-        return disks.stream()
+        return disks.values().stream()
                 .flatMap(files -> files.whyUnsettled(erases).stream())
                 .toList();
     }

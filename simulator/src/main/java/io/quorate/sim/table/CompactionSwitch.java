@@ -25,6 +25,7 @@ final class CompactionSwitch {
     private final boolean switches;
     private final Clients clients;
     private final Prng prng;
+    private final Runnable beforeOff;
     private final List<GroupOracle> partitions = new ArrayList<>();
 
     private boolean wanted;
@@ -39,7 +40,8 @@ final class CompactionSwitch {
 
     private int begun;
 
-    CompactionSwitch(boolean beginsOn, boolean switches, Clients clients, Prng prng) {
+    CompactionSwitch(boolean beginsOn, boolean switches, Clients clients, Prng prng, Runnable beforeOff) {
+        this.beforeOff = beforeOff;
         this.wanted = beginsOn;
         this.switches = switches;
         this.clients = clients;
@@ -72,6 +74,8 @@ final class CompactionSwitch {
                 isSet = false;
                 if (wanted) {
                     partitions.forEach(oracle -> oracle.bases().onMayBeOn());
+                } else {
+                    beforeOff.run();
                 }
                 send(topic, 0);
             }

@@ -37,6 +37,7 @@ final class TableReader {
     private static final int SHORT_PAUSE_MILLIS_MAX = 60;
     private static final int LONG_PAUSE_MILLIS_MAX = 3_000;
     private static final int LONG_PAUSE_ONE_IN = 10;
+    private static final int SLEEP_MILLIS = 400;
     private static final int ANEW_ONE_IN = 3;
     private static final int CHUNK_BYTES_MAX = 4_000;
 
@@ -44,6 +45,7 @@ final class TableReader {
     private final GroupOracle oracle;
     private final Clients clients;
     private final Prng prng;
+    private final boolean sleeps;
     private final BooleanSupplier finished;
 
     /** Null until a read from the start has begun. */
@@ -63,7 +65,10 @@ final class TableReader {
 
         Table(long startOffset) {
             this.startOffset = startOffset;
-            this.checker = new ReadChecker(oracle, "a reader of the table", startOffset);
+            this.checker = new ReadChecker(oracle, "a reader of the table", 0);
+            if (startOffset > 0) {
+                clients.verdict().judge(() -> checker.onTrimmed(startOffset));
+            }
         }
 
         void add(Slice slice) {
@@ -106,7 +111,9 @@ final class TableReader {
         }
     }
 
-    TableReader(SimulatedPartition partition, Clients clients, Prng prng, BooleanSupplier finished) {
+    /** @param sleeps whether it pauses with its table until a tombstone that it has not read is gone, even past the faults */
+    TableReader(SimulatedPartition partition, boolean sleeps, Clients clients, Prng prng, BooleanSupplier finished) {
+        this.sleeps = sleeps;
         this.partition = partition;
         this.oracle = clients.checker().oracle(partition.groupId());
         this.clients = clients;
@@ -115,7 +122,10 @@ final class TableReader {
     }
 
     void start() {
-        if (!finished.getAsBoolean()) {
+        boolean isHolding = sleeps && table != null && !table.values.isEmpty();
+        if (isHolding && table != null && oracle.bases().highestHorizon() <= table.checker.position()) {
+            clients.after(SLEEP_MILLIS, "table-pause", this::start);
+        } else if (isHolding || !finished.getAsBoolean()) {
             Read read = new Read(clients.connect(0, prng));
             current = read;
             read.port.open(Actions.read(partition.name().topic()), read::open, read::onRefused);

@@ -6,6 +6,7 @@ import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.group.BreakCut;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.Membership;
@@ -26,9 +27,9 @@ public record BothObservers(ReplicaObserver first, ReplicaObserver second) imple
     }
 
     @Override
-    public void onBase(long groupId, long floor, long sweptOffset, long horizon) {
-        first.onBase(groupId, floor, sweptOffset, horizon);
-        second.onBase(groupId, floor, sweptOffset, horizon);
+    public void onBase(long groupId, Manifest manifest) {
+        first.onBase(groupId, manifest);
+        second.onBase(groupId, manifest);
     }
 
     @Override

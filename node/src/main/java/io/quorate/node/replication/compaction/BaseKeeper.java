@@ -189,8 +189,7 @@ public final class BaseKeeper {
 
     private void onHeld() {
         Manifest manifest = replica.base().manifest();
-        context.observer()
-                .onBase(replica.name().groupId(), manifest.floor(), manifest.sweptOffset(), manifest.horizon());
+        context.observer().onBase(replica.name().groupId(), manifest);
         if (copy != null) {
             gate.onTakenAhead(copy.aheadTerm());
         }

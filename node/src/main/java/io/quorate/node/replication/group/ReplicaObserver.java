@@ -7,6 +7,7 @@ import io.quorate.node.api.EventKind;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.raft.Membership;
 import io.quorate.raft.Persist;
 import io.quorate.raft.RaftEvent;
@@ -34,7 +35,7 @@ public interface ReplicaObserver {
     default void onOpened(long groupId, NodeId member, Membership membership) {}
 
     /** The replica holds a new base, which is durable. */
-    default void onBase(long groupId, long floor, long sweptOffset, long horizon) {}
+    default void onBase(long groupId, Manifest manifest) {}
 
     /** The replica is about to write this. Called before any message of the same turn is sent. */
     default void onPersist(long groupId, Persist persist) {}
