@@ -34,6 +34,7 @@ public final class BaseChecker {
     private final NavigableMap<Long, List<NodeId>> votersAtSweep = new TreeMap<>();
 
     private long highestHorizon;
+    private long confirmedOffset;
 
     /** No base may reach beyond this offset. */
     private long compactableBelow;
@@ -105,10 +106,15 @@ public final class BaseChecker {
         if (votersAtSweep.ceilingKey(base.sweptOffset()) == null) {
             votersAtSweep.put(base.sweptOffset(), voters);
         }
-        if (base.horizon() > highestHorizon) {
-            highestHorizon = base.horizon();
-            checkHorizon(base, voters);
-        }
+        checkSweptEverywhere(base.horizon(), voters);
+        manifest.confirmed().forEach(confirmed -> checkSweptEverywhere(confirmed.sweptOffset(), voters));
+        require(
+                base.horizon() <= highestHorizon || !tombstonesAreTooYoung.getAsBoolean(),
+                Invariant.TOMBSTONE_STAYS_ITS_TIME,
+                "group %d has %s, but its tombstones are too young",
+                oracle.groupId(),
+                base);
+        highestHorizon = Math.max(highestHorizon, base.horizon());
     }
 
     private void checkLastEntry(NodeId member, Manifest base) {
@@ -135,18 +141,23 @@ public final class BaseChecker {
                 oracle.appliedBy(member));
     }
 
-    private void checkHorizon(Held base, List<NodeId> voters) {
-        Map.Entry<Long, List<NodeId>> sweep = votersAtSweep.ceilingEntry(base.horizon());
+    /** The time of the tombstones below this offset has begun. */
+    private void checkSweptEverywhere(long offset, List<NodeId> voters) {
+        if (offset <= confirmedOffset) {
+            return;
+        }
+        confirmedOffset = offset;
+        Map.Entry<Long, List<NodeId>> sweep = votersAtSweep.ceilingEntry(offset);
         List<NodeId> unswept = voters.stream()
                 .filter(voter -> sweep == null || sweep.getValue().contains(voter))
-                .filter(voter -> mostSwept.getOrDefault(voter, 0L) < base.horizon())
+                .filter(voter -> mostSwept.getOrDefault(voter, 0L) < offset)
                 .toList();
         require(
-                unswept.isEmpty() && !tombstonesAreTooYoung.getAsBoolean(),
+                unswept.isEmpty(),
                 Invariant.TOMBSTONE_STAYS_ITS_TIME,
-                "group %d has %s, but its tombstones are too young, or the members %s have had no sweep over them",
+                "group %d counts the time of the tombstones below offset %d, but the members %s have had no sweep over them",
                 oracle.groupId(),
-                base,
+                offset,
                 unswept);
     }
 }

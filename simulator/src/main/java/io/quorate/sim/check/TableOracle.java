@@ -211,21 +211,10 @@ public final class TableOracle {
         return lastBelow(key, until).filter(last -> last.offset() >= from && !last.isTombstone());
     }
 
-    /**
-     * @param leastOffset the answer must cover the records below it, and those of its base
-     * @param lowWatermark of the committed log
-     */
-    public void checkValue(byte[] key, long leastOffset, long lowWatermark, LatestValue answer) {
+    /** @param leastOffset the answer must cover the records below it */
+    public void checkValue(byte[] key, long leastOffset, LatestValue answer) {
         require(
-                answer.marks().lowWatermark() <= lowWatermark,
-                Invariant.KEPT_IS_EVERYWHERE,
-                "only the offsets below %d of group %d are trimmed, but a look-up has the answer %s",
-                lowWatermark,
-                groupId,
-                answer);
-        require(
-                Math.max(leastOffset, answer.marks().floor()) <= answer.nextOffset()
-                        && answer.nextOffset() <= records.size(),
+                leastOffset <= answer.nextOffset() && answer.nextOffset() <= records.size(),
                 Invariant.VALUE_IS_THE_LATEST,
                 "a look-up in group %d must cover the offsets below %d, of %d, and has the answer %s",
                 groupId,

@@ -3,6 +3,8 @@ package io.quorate.sim.table;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.replication.base.Base;
 import io.quorate.node.replication.base.BaseFile;
 import io.quorate.node.replication.group.MemberId;
@@ -17,6 +19,7 @@ import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.machine.MachineDisk;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.workload.Clients;
+import io.quorate.sim.workload.SimulatedPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -32,6 +35,7 @@ final class BaseDisks {
     /** The end of a value of {@code BatchMaker}, without its padding: the partition, the writer and a number. */
     private static final Pattern VALUE = Pattern.compile("topic-0/[^#\\p{Cntrl}]{1,30}#\\d+");
 
+    private final SimulatedPartition partition;
     private final GroupOracle oracle;
     private final long groupId;
     private final List<SimulatedNode> nodes;
@@ -44,7 +48,8 @@ final class BaseDisks {
     /** The end of the log when the files were last found settled. */
     private long settledAt = -1;
 
-    BaseDisks(GroupOracle oracle, List<SimulatedNode> nodes, Clients clients, Prng prng) {
+    BaseDisks(SimulatedPartition partition, GroupOracle oracle, List<SimulatedNode> nodes, Clients clients, Prng prng) {
+        this.partition = partition;
         this.oracle = oracle;
         this.groupId = oracle.groupId();
         this.nodes = nodes;
@@ -52,8 +57,10 @@ final class BaseDisks {
         this.prng = prng;
     }
 
-    /** Checks the disk at a moment at which its replica may have begun to trim its log. */
-    void checkSoon(SimulatedNode node) {
+    /** Asks the replica at once, and checks its disk when it may have begun to trim its log. */
+    void onBase(SimulatedNode node) {
+        node.onLoop(api -> api.tail(
+                partition.name(), ReadConsistency.LOCAL, answer -> answer.ifOkOrElse(this::judge, refusal -> {})));
         if (due.add(node.id())) {
             clients.after(prng.nextInt(PAUSE_MILLIS_MAX), "look-at-base", () -> {
                 due.remove(node.id());
@@ -62,6 +69,19 @@ final class BaseDisks {
                 }
             });
         }
+    }
+
+    private void judge(Marks served) {
+        clients.verdict()
+                .require(
+                        served.floor() <= served.highWatermark(),
+                        Invariant.BASE_FOLLOWS_THE_LOG,
+                        () -> "a replica serves although it is behind its base: " + served);
+        clients.verdict()
+                .require(
+                        served.lowWatermark() <= oracle.lowWatermark(),
+                        Invariant.KEPT_IS_EVERYWHERE,
+                        () -> "only the offsets below " + oracle.lowWatermark() + " are trimmed, not " + served);
     }
 
     /** A power failure at this moment must leave every record that is not trimmed, in the log or in the base. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.table;
 
-import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.raft.Prng;
@@ -36,8 +35,6 @@ public final class CompactedTopic implements Workload.FirstTopic {
 
     /** By group id. */
     private final Map<Long, BaseDisks> disks = new TreeMap<>();
-
-    private final Map<Long, ValueReader> valueReaders = new TreeMap<>();
 
     private boolean finished;
 
@@ -84,16 +81,13 @@ public final class CompactedTopic implements Workload.FirstTopic {
         for (boolean sleeps : List.of(false, false, true)) {
             new TableReader(partition, sleeps, clients, prng.split(), () -> finished).start();
         }
-        ValueReader values = new ValueReader(partition, clients, prng.split(), () -> finished);
-        valueReaders.put(partition.groupId(), values);
-        values.start();
-        disks.put(partition.groupId(), new BaseDisks(oracle, nodes, clients, prng.split()));
+        new ValueReader(partition, clients, prng.split(), () -> finished).start();
+        disks.put(partition.groupId(), new BaseDisks(partition, oracle, nodes, clients, prng.split()));
     }
 
     /** A replica that has just got its base may be behind it, and may trim its log next. */
     public void onBase(int node, long groupId) {
-        Optional.ofNullable(valueReaders.get(groupId)).ifPresent(values -> values.ask(node, ReadConsistency.LOCAL));
-        Optional.ofNullable(disks.get(groupId)).ifPresent(files -> files.checkSoon(nodes.get(node - 1)));
+        Optional.ofNullable(disks.get(groupId)).ifPresent(files -> files.onBase(nodes.get(node - 1)));
     }
 
     /** The topic can be created only once all nodes have been up. */

@@ -20,7 +20,10 @@ import java.util.List;
  * if it has not begun or its node has died. So no late request can undo one that was acknowledged.
  */
 final class CompactionSwitch {
-    private static final int PAUSE_MILLIS_MAX = 2_500;
+    private static final int PAUSE_MILLIS_MAX = 1_500;
+
+    /** Long enough for a leader that has not heard of the change to pack later records. */
+    private static final int OFF_MILLIS_MIN = 1_200;
 
     private final boolean switches;
     private final Clients clients;
@@ -68,7 +71,7 @@ final class CompactionSwitch {
     }
 
     private void switchLater(String topic) {
-        clients.after(1 + prng.nextInt(PAUSE_MILLIS_MAX), "compaction-switch", () -> {
+        clients.after((wanted ? 1 : OFF_MILLIS_MIN) + prng.nextInt(PAUSE_MILLIS_MAX), "compaction-switch", () -> {
             if (!isOnForGood()) {
                 wanted = !wanted;
                 isSet = false;

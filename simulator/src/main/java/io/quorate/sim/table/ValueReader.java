@@ -7,7 +7,6 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
-import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.check.TableOracle;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
@@ -21,7 +20,6 @@ final class ValueReader {
     private static final int PAUSE_MILLIS_MAX = 120;
 
     private final SimulatedPartition partition;
-    private final GroupOracle oracle;
     private final TableOracle table;
     private final Clients clients;
     private final Prng prng;
@@ -29,8 +27,7 @@ final class ValueReader {
 
     ValueReader(SimulatedPartition partition, Clients clients, Prng prng, BooleanSupplier finished) {
         this.partition = partition;
-        this.oracle = clients.checker().oracle(partition.groupId());
-        this.table = oracle.table().orElseThrow();
+        this.table = clients.checker().oracle(partition.groupId()).table().orElseThrow();
         this.clients = clients;
         this.prng = prng;
         this.finished = finished;
@@ -40,20 +37,16 @@ final class ValueReader {
         if (finished.getAsBoolean()) {
             return;
         }
-        ask(0, SimulatedReader.drawConsistency(prng));
-        clients.after(1 + prng.nextInt(PAUSE_MILLIS_MAX), "value-pause", this::start);
-    }
-
-    /** @param node 0 for any */
-    void ask(int node, ReadConsistency consistency) {
         byte[] key = TableOracle.key(prng.nextInt(table.keys()));
+        ReadConsistency consistency = SimulatedReader.drawConsistency(prng);
         long leastOffset =
                 consistency.isLinearizable() ? clients.checker().history().acknowledgedUpTo(partition.groupId()) : 0;
-        clients.connect(node, prng)
+        clients.connect(0, prng)
                 .<LatestValue>ask(
                         Actions.read(partition.name().topic()),
                         (grant, done) -> grant.node().getValue(partition.name(), key, Freshness.of(consistency), done),
                         answer -> answer.ifOkOrElse(value -> judge(key, leastOffset, value), this::judge));
+        clients.after(1 + prng.nextInt(PAUSE_MILLIS_MAX), "value-pause", this::start);
     }
 
     private void judge(byte[] key, long leastOffset, LatestValue value) {
@@ -62,7 +55,7 @@ final class ValueReader {
                 .isPresent()) {
             clients.sightings().met(RareState.VALUE_FOUND_IN_BASE);
         }
-        clients.verdict().judge(() -> table.checkValue(key, leastOffset, oracle.lowWatermark(), value));
+        clients.verdict().judge(() -> table.checkValue(key, leastOffset, value));
     }
 
     private void judge(Refusal refusal) {
