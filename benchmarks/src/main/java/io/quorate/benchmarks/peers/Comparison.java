@@ -68,8 +68,8 @@ public final class Comparison {
         List<String> settings = parts.subList(1, parts.size());
         QuorateContender quorate = new QuorateContender(root.resolve("bin/quorate"), basePort, settings);
         return switch (parts.get(0)) {
-            case "kafka" -> new KafkaContender(kafka, false, basePort);
-            case "kafka-flushed" -> new KafkaContender(kafka, true, basePort);
+            case "kafka" -> new KafkaContender(kafka, false, basePort, settings);
+            case "kafka-flushed" -> new KafkaContender(kafka, true, basePort, settings);
             case "quorate" -> quorate;
             case "quorate-kafka" -> new KafkaPortContender(quorate);
             case "quorate-tls" -> new SecuredContender(quorate);

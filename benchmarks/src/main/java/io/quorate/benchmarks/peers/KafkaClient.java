@@ -9,15 +9,17 @@ import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class KafkaClient implements Contender.Client {
     /** Half of the producer's buffer. Each batch takes its full size from it, however few records it gets. */
     private static final int BATCH_BYTES_OF_ALL_PARTITIONS = 16 << 20;
+
+    /** Of all partitions of a compacted topic. */
+    private static final int SEGMENT_BYTES = 16 << 20;
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -38,6 +43,9 @@ final class KafkaClient implements Contender.Client {
 
     /** The number of different keys; 0 unless the topic is compacted. */
     private int liveKeys;
+
+    /** The offset of a record that the next one replaces. */
+    private long mark;
 
     /** Waits for the nodes, and creates the topic. */
     KafkaClient(List<String> bootstrap, String topic, int partitions, Map<String, String> topicSettings)
@@ -84,16 +92,51 @@ final class KafkaClient implements Contender.Client {
     /** Makes the topic compacted, once. From then on each record gets one of these keys, at random. */
     void compact(int different) throws ExecutionException, InterruptedException {
         if (liveKeys == 0) {
-            List<AlterConfigOp> changes = Stream.of(
-                            new ConfigEntry("cleanup.policy", "compact"),
-                            new ConfigEntry(
-                                    "segment.bytes", String.valueOf(Math.max(1 << 20, (16 << 20) / partitions))))
-                    .map(entry -> new AlterConfigOp(entry, AlterConfigOp.OpType.SET))
-                    .toList();
-            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), changes))
-                    .all()
-                    .get();
+            set("cleanup.policy", "compact");
+            set("segment.bytes", Math.max(1 << 20, SEGMENT_BYTES / partitions));
             liveKeys = different;
+        }
+    }
+
+    private void set(String name, Object value) throws ExecutionException, InterruptedException {
+        AlterConfigOp change = new AlterConfigOp(new ConfigEntry(name, value.toString()), AlterConfigOp.OpType.SET);
+        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(change)))
+                .all()
+                .get();
+    }
+
+    /**
+     * Holds the cleaner back, and appends this many records for the next {@link #sweep}. The {@link #mark} follows, and
+     * then enough records to seal its segment.
+     */
+    void makeDirty(Load load, long records) throws ExecutionException, InterruptedException {
+        set("min.compaction.lag.ms", Duration.ofHours(1).toMillis());
+        set("min.cleanable.dirty.ratio", 0.01);
+        load.fillTo(load.appended() + records);
+        ProducerRecord<byte[], byte[]> marker = new ProducerRecord<>(topic, 0, Contender.key(-1), new byte[0]);
+        mark = producer.send(marker).get().offset();
+        producer.send(marker).get();
+        load.fillTo(load.appended() + SEGMENT_BYTES / Load.RECORD_BYTES);
+    }
+
+    interface Meanwhile {
+        void run() throws InterruptedException;
+    }
+
+    /** Lets the cleaner work until the leader has removed the {@link #mark}. Both cleaners go from old to new. */
+    void sweep(Meanwhile meanwhile) throws ExecutionException, InterruptedException {
+        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
+                Map.of("bootstrap.servers", bootstrap, "max.partition.fetch.bytes", 1),
+                new ByteArrayDeserializer(),
+                new ByteArrayDeserializer())) {
+            TopicPartition partition = new TopicPartition(topic, 0);
+            consumer.assign(List.of(partition));
+            set("min.compaction.lag.ms", 0);
+            await("a sweep", Duration.ZERO, () -> {
+                meanwhile.run();
+                consumer.seek(partition, mark);
+                return consumer.poll(PATIENCE).iterator().next().offset() > mark;
+            });
         }
     }
 
@@ -149,12 +192,17 @@ final class KafkaClient implements Contender.Client {
     }
 
     private static void await(String what, Condition condition) throws ExecutionException, InterruptedException {
+        await(what, Duration.ofMillis(50), condition);
+    }
+
+    private static void await(String what, Duration pause, Condition condition)
+            throws ExecutionException, InterruptedException {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (!condition.holds()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IllegalStateException("waited for " + what + " for " + PATIENCE);
             }
-            TimeUnit.MILLISECONDS.sleep(50);
+            TimeUnit.NANOSECONDS.sleep(pause.toNanos());
         }
     }
 

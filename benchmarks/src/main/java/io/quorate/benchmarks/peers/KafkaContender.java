@@ -16,8 +16,9 @@ import java.util.stream.Collectors;
  *
  * @param libraries the directory with the jars of the broker
  * @param flushes   whether a replica flushes each batch before it acknowledges it. By default Kafka does not.
+ * @param more      further settings, as {@code key=value}
  */
-record KafkaContender(Path libraries, boolean flushes, int basePort) implements Contender {
+record KafkaContender(Path libraries, boolean flushes, int basePort, List<String> more) implements Contender {
     private static final String CLUSTER_ID = "Y29tcGFyaXNvbi1rYWZrYQ";
 
     @Override
@@ -35,7 +36,8 @@ record KafkaContender(Path libraries, boolean flushes, int basePort) implements 
                                 "log.initial.task.delay.ms=1000",
                                 // As often as Quorate looks for work by default.
                                 "log.cleaner.backoff.ms=5000",
-                                "log.dirs=data"))
+                                "log.dirs=data",
+                                String.join("\n", more)))
                 .toString();
         Process format = new ProcessBuilder(java("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", settings))
                 .directory(directory.toFile())

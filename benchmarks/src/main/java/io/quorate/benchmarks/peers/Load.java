@@ -14,7 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Appends records and times their acknowledgements. A record that fails ends the measurement. */
 final class Load {
+    static final int RECORD_BYTES = 1024;
+
     private static final int PATIENCE_SECONDS = 60;
+
+    /** So many that the batches of 100 partitions are large, and every log is filled within seconds. */
+    private static final int IN_FLIGHT_TO_FILL = 10_000;
 
     private final Contender.Writer writer;
     private final List<byte[]> cycle;
@@ -24,7 +29,7 @@ final class Load {
 
     /** Repeats one record of 1 KiB. */
     Load(Contender.Writer writer) {
-        this(writer, List.of(new byte[1024]));
+        this(writer, List.of(new byte[RECORD_BYTES]));
         new Random(1).nextBytes(cycle.get(0));
     }
 
@@ -32,6 +37,16 @@ final class Load {
     Load(Contender.Writer writer, List<byte[]> cycle) {
         this.writer = writer;
         this.cycle = cycle;
+    }
+
+    /** Appends until {@link #appended} is this number. */
+    void fillTo(long records) throws InterruptedException {
+        Semaphore window = new Semaphore(IN_FLIGHT_TO_FILL);
+        while (appended < records) {
+            await(window, 1);
+            append(window::release);
+        }
+        await(window, IN_FLIGHT_TO_FILL);
     }
 
     /** Keeps this many records unacknowledged. The time includes the wait for the last acknowledgement. */

@@ -102,7 +102,7 @@ public final class PartitionComparison {
             series.warmUp(turn.dividedBy(4));
         }
         // In turns, or the first log would warm up with a cold client, and be slower in all rounds.
-        for (int place = 0; place < WARM_UP_TURNS * all.size(); place++) {
+        for (int place = 0; place < (workload.sweeps() ? 1 : WARM_UP_TURNS) * all.size(); place++) {
             all.get((place / all.size() + place) % all.size()).warmUp(turn);
         }
         for (int round = 0; round < rounds; round++) {
@@ -135,7 +135,7 @@ public final class PartitionComparison {
         String format =
                 switch (workload.pace()) {
                     case STEADY, SINGLE -> "%,.2f";
-                    case FULL, FANOUT, READ, FAILOVER -> "%,.0f";
+                    case FULL, FANOUT, READ, FAILOVER, SWEEP, CONTEND -> "%,.0f";
                 };
         return logs.stream()
                 .flatMap(List::stream)
@@ -212,18 +212,21 @@ public final class PartitionComparison {
             withReaders(readers -> {
                 Map<String, Double> figures = new TreeMap<>();
                 String busiest = "";
-                if (workload.pace() == Workload.Pace.FAILOVER) {
+                if (workload.pace() == Workload.Pace.FAILOVER || workload.pace() == Workload.Pace.CONTEND) {
                     figures.putAll(runWithProbe(readers));
+                } else if (workload.pace() == Workload.Pace.SWEEP) {
+                    awaitQuiet();
+                    ProcessorTimes before = processorTimes();
+                    figures.putAll(runWithProbe(readers));
+                    // The other replicas may still clean, or copy.
+                    awaitQuiet();
+                    figures.putAll(perRecord(usedSince(before), Workload.RECORDS_TO_SWEEP));
                 } else {
                     run(readers, turn.dividedBy(4));
-                    ProcessorTimes before =
-                            ProcessorTimes.now(cluster.processes().toList());
+                    ProcessorTimes before = processorTimes();
                     long recordsBefore = workload.records(load, readers);
                     figures.putAll(runWithProbe(readers));
-                    ProcessorTimes.Used used = ProcessorTimes.now(
-                                    cluster.processes().toList())
-                            .since(before)
-                            .orElseThrow(() -> new IllegalStateException("a node has ended"));
+                    ProcessorTimes.Used used = usedSince(before);
                     figures.putAll(perRecord(used, workload.records(load, readers) - recordsBefore));
                     busiest = used.threads().isEmpty()
                             ? ""
@@ -232,6 +235,14 @@ public final class PartitionComparison {
                 rounds.add(figures);
                 System.err.println(workload.cells() + " | " + name + ": " + figures + busiest);
             });
+        }
+
+        private ProcessorTimes processorTimes() {
+            return ProcessorTimes.now(cluster.processes().toList());
+        }
+
+        private ProcessorTimes.Used usedSince(ProcessorTimes before) {
+            return processorTimes().since(before).orElseThrow(() -> new IllegalStateException("a node has ended"));
         }
 
         private Map<String, Double> runWithProbe(Readers readers) throws InterruptedException, ExecutionException {

@@ -3,6 +3,7 @@ package io.quorate.benchmarks.peers;
 
 import io.quorate.client.measure.Readers;
 import java.time.Duration;
+import java.util.DoubleSummaryStatistics;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -17,11 +18,14 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
     /** More than a node keeps in its own memory, and less than the page cache holds. */
     private static final int RECORDS_TO_READ = 200_000;
 
-    /** So many that the batches of 100 partitions are large, and every log is filled within seconds. */
-    private static final int IN_FLIGHT_TO_FILL = 10_000;
-
     /** Of a compacted topic. Three of four records to read are replaced. */
     private static final int LIVE_KEYS = RECORDS_TO_READ / 4;
+
+    /** In each turn. */
+    static final int RECORDS_TO_SWEEP = 200_000;
+
+    /** Of appends, between two questions whether a sweep has ended. */
+    private static final Duration SLICE = Duration.ofMillis(100);
 
     enum Pace {
         FULL("1,000 in flight"),
@@ -29,7 +33,9 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
         SINGLE("one in flight"),
         FANOUT("following"),
         READ("from the start"),
-        FAILOVER("leader killed");
+        FAILOVER("leader killed"),
+        SWEEP("the cleaner alone"),
+        CONTEND("1,000 in flight beside the cleaner");
 
         private final String words;
 
@@ -49,7 +55,7 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
                 Integer.parseInt(numbers[0]),
                 numbers.length > 1 ? Integer.parseInt(numbers[1]) : usualReaders,
                 parts[0].endsWith("-discard"),
-                parts[0].endsWith("-compacted"));
+                parts[0].endsWith("-compacted") || pace == Pace.SWEEP || pace == Pace.CONTEND);
     }
 
     /** Starts the readers of one turn. Most workloads have none. */
@@ -57,9 +63,12 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
         if (compacted) {
             kafkas(client).compact(LIVE_KEYS);
         }
+        if (sweeps()) {
+            kafkas(client).makeDirty(load, RECORDS_TO_SWEEP);
+        }
         boolean fills = pace == Pace.READ && load.appended() < RECORDS_TO_READ;
-        while (fills && load.appended() < RECORDS_TO_READ) {
-            load.recordsPerSecond(IN_FLIGHT_TO_FILL, Duration.ofMillis(100));
+        if (fills) {
+            load.fillTo(RECORDS_TO_READ);
         }
         if (fills && compacted) {
             // With the default ratio, up to half of the log stays dirty.
@@ -84,7 +93,33 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
                 yield Map.of("records/s", (reading.delivered() - before) * 1e9 / (System.nanoTime() - start));
             }
             case FAILOVER -> Map.of("pause, ms", kafkas(client).failoverMillis(cluster, length));
+            case SWEEP -> {
+                long start = System.nanoTime();
+                kafkas(client).sweep(() -> TimeUnit.NANOSECONDS.sleep(SLICE.toNanos() / 4));
+                yield Map.of("records/s swept", RECORDS_TO_SWEEP * 1e9 / (System.nanoTime() - start));
+            }
+            case CONTEND -> contend(load, kafkas(client), length);
         };
+    }
+
+    /** Both rates come from slices of the same length, because each slice ends with an empty window. */
+    private static Map<String, Double> contend(Load load, KafkaClient client, Duration length)
+            throws InterruptedException, ExecutionException {
+        DoubleSummaryStatistics before = new DoubleSummaryStatistics();
+        do {
+            before.accept(load.recordsPerSecond(IN_FLIGHT, SLICE));
+        } while (before.getCount() < length.dividedBy(SLICE));
+        DoubleSummaryStatistics during = new DoubleSummaryStatistics();
+        client.sweep(() -> during.accept(load.recordsPerSecond(IN_FLIGHT, SLICE)));
+        return Map.of(
+                "records/s before a sweep", before.getAverage(),
+                "records/s during it", during.getAverage(),
+                "share kept, %", 100 * during.getAverage() / before.getAverage());
+    }
+
+    /** Whether a turn is one sweep. It cannot be repeated, and lasts as long as it takes. */
+    boolean sweeps() {
+        return pace == Pace.SWEEP || pace == Pace.CONTEND;
     }
 
     /** Counts the records that this workload has written so far, or read if it writes none. */
