@@ -215,17 +215,17 @@ public enum RareState {
     ACTION_AUDITED,
     REFUSAL_AUDITED,
     BASE_SWEPT,
-    TOMBSTONE_REMOVED(400),
+    TOMBSTONE_REMOVED(600),
     /** A member that was away or is new has got its records from a base, because the leader's log lacks them. */
     SNAPSHOT_INSTALLED_ON_BASE,
-    BASE_ROTTED,
+    BASE_ROTTED(600),
     COMPACTION_SWITCHED_OFF,
     /** A reader's records, some of which compaction had removed, were folded and compared with the history. */
-    TABLE_READ_WITH_HOLES,
-    READER_MISSED_DELETES(600),
-    VALUE_FOUND_IN_BASE,
+    TABLE_READ_WITH_HOLES(400),
+    READER_MISSED_DELETES(2_000),
+    VALUE_FOUND_IN_BASE(400),
     /** The faults had ended, and no file had a value that was replaced or deleted. */
-    VALUES_ERASED(400),
+    VALUES_ERASED(600),
 
     // From here on, only the runs with an operator reach the states.
     OPERATOR_WAS_REFUSED(60),
