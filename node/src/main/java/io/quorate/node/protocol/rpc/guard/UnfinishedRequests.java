@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.guard;
 
-import static java.util.Objects.requireNonNull;
-
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
@@ -12,7 +10,9 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.protocol.rpc.ClientStream;
 import io.quorate.node.seam.Clock;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -23,9 +23,9 @@ import java.util.function.Consumer;
  * until the rest comes, which may be never. It keeps the request of a unary call until the client closes its side. And it
  * keeps a whole flow-control window for each stream whose service asks for no more messages.
  *
- * <p>Above the limit, a call that has stalled is ended, so that it cannot keep others out. If none has, the newest one is.
- * Busy clients send in turns, and would otherwise end each other for ever. All loops of a port share the limit, under the
- * lock of this object.
+ * <p>Above the limit, a call that has stalled is ended, so that it cannot keep others out. If none has, the newest ones
+ * are. Busy clients send in turns, and would otherwise end each other for ever. All loops of a port share the limit, under
+ * the lock of this object.
  */
 final class UnfinishedRequests extends ServerStreamTracer.Factory {
     private static final Context.Key<Upload> UPLOAD = Context.key("upload");
@@ -79,39 +79,40 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
 
     /** Ends calls outside the lock, because their services may run at once. */
     private void makeRoom() {
-        for (Optional<Runnable> end = evict(); end.isPresent(); end = evict()) {
-            end.get().run();
+        for (List<Runnable> ends = evict(); !ends.isEmpty(); ends = evict()) {
+            ends.forEach(Runnable::run);
         }
     }
 
-    /** Returns the step that ends a call, if one must end. That is never the last holder, so the largest request passes. */
-    private synchronized Optional<Runnable> evict() {
+    /** Returns the steps that end calls, if some must end. That is never the last holder, so the largest request passes. */
+    private synchronized List<Runnable> evict() {
         if (usedBytes <= limitBytes || holders.size() <= 1) {
-            return Optional.empty();
+            return List.of();
         }
-        Upload loser = loser();
         Refusal refusal = Refusal.of(
                         Reason.OVERLOADED,
                         "unfinished requests take " + usedBytes + " bytes on this node, and the limit is "
                                 + limitBytes
                                 + "; send this one again, without a pause and with fewer at once")
                 .retryAfter(RETRY_MILLIS);
-        loser.evicted = true;
-        loser.close();
-        return Optional.of(() -> loser.end.accept(refusal));
+        List<Runnable> ends = new ArrayList<>();
+        for (Upload loser : stalest().map(List::of).orElseGet(this::withoutRoom)) {
+            loser.evicted = true;
+            loser.close();
+            ends.add(() -> loser.end.accept(refusal));
+        }
+        return ends;
     }
 
     /**
      * A call also counts as stalled once others have sent a quarter of the limit, so that a quick client need not wait for
      * the clock. In a large crowd that may be a single round of turns, so it spares the older half of the memory.
      */
-    private Upload loser() {
+    private Optional<Upload> stalest() {
         long now = clock.nanoTime();
         long olderBytes = 0;
         Upload stalest = null;
-        Upload newest = null;
         for (Upload holder : holders) {
-            newest = holder;
             olderBytes += holder.heldBytes;
             boolean hasStalled = now - holder.progressNanos >= MAX_SILENCE_NANOS
                     || now - holder.sinceNanos >= MAX_AGE_NANOS
@@ -122,7 +123,22 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
                 stalest = holder;
             }
         }
-        return requireNonNull(stalest == null ? newest : stalest);
+        return Optional.ofNullable(stalest);
+    }
+
+    /** The calls that will not fit once the older ones are whole. Until they end, they take turns from those that will. */
+    private List<Upload> withoutRoom() {
+        List<Upload> losers = new ArrayList<>();
+        long room = limitBytes;
+        for (Upload holder : holders) {
+            long neededBytes = Math.max(holder.heldBytes, Math.min(holder.announcedBytes, limitBytes / 2));
+            if (neededBytes > room) {
+                losers.add(holder);
+            } else {
+                room -= neededBytes;
+            }
+        }
+        return losers;
     }
 
     /** The bytes that one call has received and that have not been parsed yet. */
@@ -144,6 +160,9 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
         private long waitingBytes;
 
         private long heldBytes;
+
+        /** The length that the prefix of the oldest waiting request names. It is 0 unless a frame began with that prefix. */
+        private long announcedBytes;
 
         /** When the oldest of these bytes began to wait, and when the last ones came. */
         private long sinceNanos;
@@ -167,6 +186,9 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
             synchronized (UnfinishedRequests.this) {
                 if (closed) {
                     return false;
+                }
+                if (waitingBytes == 0 && bytes >= PREFIX_BYTES) {
+                    announcedBytes = frame.getUnsignedInt(frame.readerIndex() + 1);
                 }
                 waitingBytes += bytes;
                 receivedBytes += bytes;
@@ -193,6 +215,7 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
                 hold(0);
                 hold(leftHeld);
                 waitingBytes = left;
+                announcedBytes = 0;
             }
             return released;
         }

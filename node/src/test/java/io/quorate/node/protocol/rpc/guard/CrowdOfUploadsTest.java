@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.quorate.node.testing.TimedLoop;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +20,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("When more requests arrive at once than their memory holds")
 class CrowdOfUploadsTest {
-    private static final byte[] FRAME = new byte[16 << 10];
     private static final int FRAMES = 64;
+
+    /** It begins with the prefix of a whole request. In later frames those bytes are data. */
+    private static final byte[] FRAME = ByteBuffer.allocate(16 << 10)
+            .putInt(1, FRAMES * (16 << 10) - UnfinishedRequests.PREFIX_BYTES)
+            .array();
+
     private static final int ROOM = 64;
     private static final int CROWD = 500;
 
@@ -37,6 +43,18 @@ class CrowdOfUploadsTest {
         sendInTurns(4 * FRAMES);
 
         assertTrue(finished >= ROOM, finished + " have finished");
+    }
+
+    @Test
+    @DisplayName("those that have room finish before the port has received twice that memory")
+    void earlyFinish() {
+        List<Call> crowd = Stream.generate(Call::new).limit(CROWD).toList();
+        for (int round = 0; round < FRAMES; round++) {
+            crowd.stream().filter(call -> !call.ended).forEach(Call::sendFrame);
+        }
+
+        assertTrue(finished >= ROOM - 1, finished + " have finished");
+        assertTrue(sentFrames < 2 * ROOM * FRAMES, sentFrames + " frames were sent");
     }
 
     @Test
