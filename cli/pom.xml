@@ -11,7 +11,7 @@
   <description>The quorate command: server, dev cluster and every client verb.</description>
 
   <properties>
-    <!-- Only the simulator runs meanwhile, at the lowest priority, so the tests can use both processors. -->
+    <!-- These tests wait much, and the last module waits for them. -->
     <forkCount>2</forkCount>
     <quorate.unpublished>true</quorate.unpublished>
     <!-- The directory of an unpacked release: bin/quorate and lib/*.jar. -->
@@ -232,6 +232,9 @@
               <includes>
                 <include>**/*IT.java</include>
               </includes>
+              <systemPropertyVariables>
+                <junit.jupiter.execution.parallel.enabled>true</junit.jupiter.execution.parallel.enabled>
+              </systemPropertyVariables>
             </configuration>
           </execution>
           <execution>

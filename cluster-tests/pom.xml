@@ -78,4 +78,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Nothing else is left to build, so these tests can use both processors. A suite may need the machine for one cluster. -->
+      <id>two-forks</id>
+      <activation>
+        <property>
+          <name>!suite</name>
+        </property>
+      </activation>
+      <properties>
+        <forkCount>2</forkCount>
+      </properties>
+    </profile>
+  </profiles>
 </project>

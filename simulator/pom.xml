@@ -49,7 +49,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Simulated disks live in the heap. -->
-          <argLine>-Xms1g -Xmx2g -Xmn640m -XX:MaxDirectMemorySize=768m -XX:+UseSerialGC ${quorate.optimising-compiler} ${quorate.test-options}</argLine>
+          <argLine>-Xms1g -Xmx2g -Xmn640m -XX:MaxDirectMemorySize=768m -XX:+UseSerialGC ${quorate.test-compiler} ${quorate.test-options}</argLine>
         </configuration>
       </plugin>
       <plugin>
@@ -72,13 +72,28 @@
 
   <profiles>
     <profile>
-      <!-- Virtual time does not mind waiting. So these tests take only the processor time that the tests of real processes leave. -->
-      <id>lowest-priority</id>
+      <!-- A test that is asked for by name may be a soak. -->
+      <id>named-tests</id>
       <activation>
-        <os>
-          <family>unix</family>
-        </os>
+        <property>
+          <name>test</name>
+        </property>
       </activation>
+      <properties>
+        <quorate.test-compiler>${quorate.optimising-compiler}</quorate.test-compiler>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Virtual time does not mind waiting. So these suites take only the processor time that those of real processes leave. -->
+      <id>long-suites</id>
+      <activation>
+        <property>
+          <name>suite</name>
+        </property>
+      </activation>
+      <properties>
+        <quorate.test-compiler>${quorate.optimising-compiler}</quorate.test-compiler>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -25,10 +25,13 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs after the archive has been built: {@code mvn verify}. */
 @DisplayName("The release archive, read-only in a directory with a space in its name, and run by an ordinary user,")
 @Timeout(300)
+@Execution(ExecutionMode.CONCURRENT)
 class ReleaseIT {
     @TempDir
     Path directory;
