@@ -106,17 +106,19 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
 
     /**
      * A call also counts as stalled once others have sent a quarter of the limit, so that a quick client need not wait for
-     * the clock. In a large crowd that may be a single round of turns, so it spares the older half of the memory.
+     * the clock. That can happen to every call of a large crowd, and on a slow node every call gets old. So only silence
+     * ends those in the older half of the memory.
      */
     private Optional<Upload> stalest() {
         long now = clock.nanoTime();
         long olderBytes = 0;
         Upload stalest = null;
         for (Upload holder : holders) {
-            olderBytes += holder.heldBytes;
-            boolean hasStalled = now - holder.progressNanos >= MAX_SILENCE_NANOS
-                    || now - holder.sinceNanos >= MAX_AGE_NANOS
-                    || (olderBytes > limitBytes / 2 && receivedBytes - holder.receivedAtProgress >= limitBytes / 4);
+            olderBytes += holder.neededBytes();
+            boolean isSlow = now - holder.sinceNanos >= MAX_AGE_NANOS
+                    || receivedBytes - holder.receivedAtProgress >= limitBytes / 4;
+            boolean hasStalled =
+                    now - holder.progressNanos >= MAX_SILENCE_NANOS || (isSlow && olderBytes > limitBytes / 2);
             boolean leavesNoRoom = holder.heldBytes > limitBytes / 2;
             if ((hasStalled || leavesNoRoom)
                     && (stalest == null || holder.receivedAtProgress < stalest.receivedAtProgress)) {
@@ -131,11 +133,10 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
         List<Upload> losers = new ArrayList<>();
         long room = limitBytes;
         for (Upload holder : holders) {
-            long neededBytes = Math.max(holder.heldBytes, Math.min(holder.announcedBytes, limitBytes / 2));
-            if (neededBytes > room) {
+            if (holder.neededBytes() > room) {
                 losers.add(holder);
             } else {
-                room -= neededBytes;
+                room -= holder.neededBytes();
             }
         }
         return losers;
@@ -232,6 +233,11 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
         @Override
         public void streamClosed(Status status) {
             close();
+        }
+
+        /** The memory that it will hold when its request is whole. */
+        private long neededBytes() {
+            return Math.max(heldBytes, Math.min(announcedBytes, limitBytes / 2));
         }
 
         private void hold(long bytes) {

@@ -34,12 +34,16 @@ class CrowdOfUploadsTest {
     private final UnfinishedRequests requests =
             new UnfinishedRequests((long) ROOM * FRAMES * FRAME.length, time.clock());
 
+    private Duration frameTime = Duration.ofNanos(100_000);
     private int finished;
     private int sentFrames;
 
-    @Test
+    @ParameterizedTest(name = "the node gets {0} MB in a second")
+    @ValueSource(ints = {160, 16, 4})
     @DisplayName("some finish, although they send in turns and a new one replaces each that ends")
-    void busyCrowd() {
+    void busyCrowd(int megabytesPerSecond) {
+        frameTime = Duration.ofMillis(16).dividedBy(megabytesPerSecond);
+
         sendInTurns(4 * FRAMES);
 
         assertTrue(finished >= ROOM, finished + " have finished");
@@ -102,6 +106,20 @@ class CrowdOfUploadsTest {
         assertTrue(finished >= ROOM, finished + " have finished");
     }
 
+    @Test
+    @DisplayName("those that send just enough not to be silent keep half of the memory at most")
+    void slowSenders() {
+        List<Call> slow = Stream.generate(Call::new).limit(ROOM).toList();
+        for (int turn = 0; turn < 16; turn++) {
+            time.pass(Duration.ofSeconds(2));
+            slow.forEach(Call::sendFrame);
+        }
+
+        sendInTurns(FRAMES);
+
+        assertTrue(slow.stream().filter(call -> !call.ended).count() <= ROOM / 2);
+    }
+
     private List<Call> stall(int count) {
         List<Call> calls = Stream.generate(Call::new).limit(count).toList();
         calls.forEach(call -> call.send((FRAMES - 1) * FRAME.length));
@@ -137,10 +155,9 @@ class CrowdOfUploadsTest {
             }
         }
 
-        /** The node gets 160 MB in a second. */
         void send(int bytes) {
             for (int left = bytes; left > 0; left -= FRAME.length) {
-                time.pass(Duration.ofNanos(100_000));
+                time.pass(frameTime);
                 upload.beforeFrame(Unpooled.wrappedBuffer(FRAME, 0, Math.min(left, FRAME.length)), false);
                 upload.afterFrame();
             }
