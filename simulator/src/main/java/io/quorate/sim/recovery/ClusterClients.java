@@ -116,6 +116,14 @@ final class ClusterClients {
         return new Promises(records);
     }
 
+    /** A deletion during a backup removes the records from the later copies, even if a restore brings the topic back. */
+    Promises withoutDeletedTopics(Promises promises) {
+        Map<TopicPartition, SortedMap<Long, Payload>> records = new TreeMap<>(promises.records());
+        records.keySet()
+                .removeIf(partition -> deleted.contains(partition.topic()) && !present.contains(all.get(partition)));
+        return new Promises(records);
+    }
+
     void goBackTo(Promises promises) {
         all.forEach((partition, users) ->
                 users.clients().history().goBackTo(promises.records().getOrDefault(partition, new TreeMap<>())));

@@ -122,7 +122,7 @@ final class OfflineCommands {
         Set<Integer> all = cluster.nodes.stream().map(UncheckedNode::id).collect(Collectors.toCollection(TreeSet::new));
         backups.add(
                 isConsistent
-                        ? new Shelf(copies, promises, Set.of())
+                        ? new Shelf(copies, clients.withoutDeletedTopics(promises), Set.of())
                         : new Shelf(copies, ClusterClients.Promises.NONE, all));
     }
 
