@@ -190,6 +190,35 @@ class RepairTest {
         assertTrue(marks(node, orders).generation() > generation);
     }
 
+    @ParameterizedTest(name = "it is a learner, and not a dead voter: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("the new generation begins although a member that has all entries cannot lead")
+    void memberCannotLead(boolean isLearner) {
+        cluster = VirtualCluster.started(isLearner ? 6 : 5);
+        cluster.run(1_000);
+        cluster.node(1).kill();
+        cluster.await(
+                "node 1 has the role that it keeps",
+                () -> view(cluster.metadataLeader(), 0).voters().contains(1) != isLearner);
+        cluster.node(1).start();
+        cluster.run(3_000);
+        if (!isLearner) {
+            cluster.node(1).kill();
+        }
+        VirtualNode node = cluster.running().stream()
+                .filter(candidate -> candidate != cluster.metadataLeader() && candidate != cluster.node(1))
+                .findFirst()
+                .orElseThrow();
+        node.kill();
+        Path last = segments(node, 0).get(segments(node, 0).size() - 1);
+        node.disk().corrupt(last, lastByte(node.disk(), last), 1);
+
+        node.start();
+
+        assertEquals(ReplicaRole.QUARANTINED, view(node, 0).role());
+        awaitRepaired(node, 0);
+    }
+
     @Test
     @DisplayName("a reader that finds damage is refused, the log is repaired, and nothing else stops")
     void foundByReader() {

@@ -6,13 +6,11 @@ import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
-import io.quorate.raft.FollowerStatus;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
@@ -146,17 +144,14 @@ final class RepairSource {
                 || core.transferTarget().isPresent()) {
             return;
         }
-        core.followers().stream()
-                .filter(follower -> !MemberId.node(follower.follower()).equals(from))
-                .max(Comparator.comparingLong(FollowerStatus::matchIndex))
-                .ifPresent(best -> {
-                    LOG.info(
-                            "{}: {} hands over to {}: node {} needs a new generation to repair its log",
-                            replica.name(),
-                            self,
-                            MemberId.readable(best.follower()),
-                            from.value());
-                    replica.handOver(best.follower());
-                });
+        replica.bestFollower(follower -> !MemberId.node(follower).equals(from)).ifPresent(best -> {
+            LOG.info(
+                    "{}: {} hands over to {}: node {} needs a new generation to repair its log",
+                    replica.name(),
+                    self,
+                    MemberId.readable(best),
+                    from.value());
+            replica.handOver(best);
+        });
     }
 }

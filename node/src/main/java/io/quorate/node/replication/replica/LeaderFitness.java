@@ -84,10 +84,17 @@ final class LeaderFitness {
 
     /** The replica is about to stop. Lets the best follower campaign at once, instead of after an election timeout. */
     void handOverToBest() {
-        core.followers().stream()
-                .filter(follower -> core.membership().isVoter(follower.follower()) && canVote(follower))
+        bestFollower(any -> true).ifPresent(core::transferLeadership);
+    }
+
+    /** Of the voters that answer and are wanted, the one that has the most entries. */
+    Optional<NodeId> bestFollower(Predicate<NodeId> isWanted) {
+        return core.followers().stream()
+                .filter(follower -> core.membership().isVoter(follower.follower())
+                        && canVote(follower)
+                        && isWanted.test(follower.follower()))
                 .max(Comparator.comparingLong(FollowerStatus::matchIndex))
-                .ifPresent(best -> core.transferLeadership(best.follower()));
+                .map(FollowerStatus::follower);
     }
 
     private void giveUp(FollowerCause cause, String why) {

@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -448,6 +449,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** See {@link ReplicaListener#hasRedirectedWriters}. */
     public boolean hasRedirectedWriters() {
         return running && listener.hasRedirectedWriters();
+    }
+
+    /** See {@link LeaderFitness#bestFollower}. */
+    public Optional<NodeId> bestFollower(Predicate<NodeId> isWanted) {
+        return fitness.bestFollower(isWanted);
     }
 
     /** Hands leadership to another voter; see {@link RaftCore#transferLeadership}. */
