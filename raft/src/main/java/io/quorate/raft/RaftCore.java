@@ -211,6 +211,13 @@ public final class RaftCore {
         }
     }
 
+    /** Lets an only voter that leads elect itself in a new term. Any other leader gets a new term by a transfer. */
+    public void renewTerm(String reason) {
+        if (core.role() instanceof Leader && membership().isOnlyVoter(self())) {
+            core.becomeFollower(term(), Optional.empty(), FollowerCause.ASKED_TO, reason);
+        }
+    }
+
     /** The disk does nothing at all. This time must not count as the time that the disk needs to write a vote. */
     public void diskHangs() {
         core.pace().hangs();

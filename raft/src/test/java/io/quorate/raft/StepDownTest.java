@@ -222,6 +222,22 @@ class StepDownTest {
     }
 
     @Test
+    @DisplayName(
+            "an only voter campaigns in the next term when it is asked to renew its term, and another leader stays")
+    void renewsTerm() {
+        RaftCore alone = leader(CONFIG, 1);
+        RaftCore oneOfThree = leader(CONFIG, 3);
+        long term = alone.term();
+
+        alone.renewTerm("why not");
+        oneOfThree.renewTerm("why not");
+        alone.tick();
+
+        assertEquals(term + 1, alone.term());
+        assertEquals(RaftCore.Role.LEADER, oneOfThree.role());
+    }
+
+    @Test
     @DisplayName("an only voter does not give way, and a follower has nothing to give up")
     void nobodyToGiveWayTo() {
         RaftCore alone = leader(CONFIG, 1);

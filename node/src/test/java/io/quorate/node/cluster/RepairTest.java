@@ -16,6 +16,7 @@ import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.ClusterView.ScrubView;
@@ -121,6 +122,12 @@ class RepairTest {
         return node;
     }
 
+    private static void killAndDamageEnd(VirtualNode node, long group) {
+        node.kill();
+        Path last = segments(node, group).get(segments(node, group).size() - 1);
+        node.disk().corrupt(last, lastByte(node.disk(), last), 1);
+    }
+
     private void awaitRepaired(VirtualNode node, long group) {
         cluster.await(
                 node.id() + " has opened the log",
@@ -174,9 +181,7 @@ class RepairTest {
         fill();
         VirtualNode node = cluster.follower(orders);
         long generation = marks(node, orders).generation();
-        node.kill();
-        Path last = segments(node, 1).get(segments(node, 1).size() - 1);
-        node.disk().corrupt(last, lastByte(node.disk(), last), 1);
+        killAndDamageEnd(node, 1);
 
         node.start();
         cluster.await(
@@ -209,14 +214,42 @@ class RepairTest {
                 .filter(candidate -> candidate != cluster.metadataLeader() && candidate != cluster.node(1))
                 .findFirst()
                 .orElseThrow();
-        node.kill();
-        Path last = segments(node, 0).get(segments(node, 0).size() - 1);
-        node.disk().corrupt(last, lastByte(node.disk(), last), 1);
+        killAndDamageEnd(node, 0);
 
         node.start();
 
         assertEquals(ReplicaRole.QUARANTINED, view(node, 0).role());
         awaitRepaired(node, 0);
+    }
+
+    @Test
+    @DisplayName("the new generation begins although the leader is the only voter, so that a move to the replica ends")
+    void onlyVoter() {
+        long group =
+                cluster.create("single", 1, 1, 0).value().partitions().get(0).groupId();
+        TopicPartition single = new TopicPartition("single", 0, group);
+        // So many that the replica is still a learner when it has the first ones.
+        int batches = 15 * BATCHES;
+        for (int i = 0; i < batches; i++) {
+            cluster.append(single, plain(i + "x".repeat(40_000)));
+        }
+        VirtualNode leader = cluster.leader(single);
+        VirtualNode node = cluster.bystander(single);
+        cluster.change(new ClusterChange.MovePartition(
+                        "single", 0, List.of(node.id().value())))
+                .value();
+        cluster.await("the new member has entries", () -> view(leader, group).followers().stream()
+                .anyMatch(follower -> follower.matchIndex() > 2));
+        killAndDamageEnd(node, group);
+        assertEquals(List.of(leader.id().value()), view(leader, group).voters());
+
+        node.start();
+
+        cluster.await("the replica is quarantined", () -> node.api().view().localGroups().stream()
+                .anyMatch(open -> open.role() == ReplicaRole.QUARANTINED));
+        cluster.await("the move has ended", () -> node.api().view().localGroups().stream()
+                .anyMatch(open -> open.groupId() == group && open.role() == ReplicaRole.LEADER));
+        assertEquals(batches, marks(node, single).highWatermark());
     }
 
     @Test

@@ -90,7 +90,7 @@ final class RepairSource {
 
     private void answer(NodeId from, PeerMessage.RepairRequest request) {
         if (request.newTerm()) {
-            handOverForNewTerm(from, request.term());
+            startNewTerm(from, request.term());
         }
         EntryId committed = replica.appliedId();
         long last =
@@ -133,24 +133,23 @@ final class RepairSource {
     }
 
     /**
-     * Starts a new term by handing over, if this replica leads a term that the peer may have been in. The peer does not
-     * know where its log ended. It only knows that its acknowledged entries come before the first entry of a newer
-     * term.
+     * Starts a new term, if this replica leads a term that the peer may have been in. The peer does not know where its log
+     * ended. It only knows that its acknowledged entries come before the first entry of a newer term.
      */
-    private void handOverForNewTerm(NodeId from, long term) {
+    private void startNewTerm(NodeId from, long term) {
         RaftCore core = replica.core();
         if (core.role() != RaftCore.Role.LEADER
                 || core.term() > term
                 || core.transferTarget().isPresent()) {
             return;
         }
+        String reason = "node " + from.value() + " needs a new generation to repair its log";
+        if (core.membership().isOnlyVoter(core.self())) {
+            replica.renewTerm(reason);
+            return;
+        }
         replica.bestFollower(follower -> !MemberId.node(follower).equals(from)).ifPresent(best -> {
-            LOG.info(
-                    "{}: {} hands over to {}: node {} needs a new generation to repair its log",
-                    replica.name(),
-                    self,
-                    MemberId.readable(best),
-                    from.value());
+            LOG.info("{}: {} hands over to {}: {}", replica.name(), self, MemberId.readable(best), reason);
             replica.handOver(best);
         });
     }

@@ -464,6 +464,12 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         return result;
     }
 
+    /** See {@link RaftCore#renewTerm}. */
+    public void renewTerm(String reason) {
+        run(() -> core.renewTerm(reason));
+        markDirty();
+    }
+
     /** Stops the replica, and closes the log after the queued writes. {@code onClosed} runs on the event loop. */
     public void stop(Runnable onClosed) {
         health.onStopped();
