@@ -179,7 +179,7 @@ final class ClusterParts {
 
     private void addGroup(int place, ConsumerGroup group) {
         String name = Json.write(group.getName());
-        calls.ask(
+        calls.askLeader(
                         group.getCoordinatorId(),
                         "the description of group " + name,
                         GroupServiceGrpc.getDescribeGroupMethod(),
@@ -190,7 +190,7 @@ final class ClusterParts {
                 .ifPresent(described -> {
                     bundle.add(Part.group(place), described);
                     bundle.print("groups/" + place + "/description.txt", described);
-                    calls.ask(
+                    calls.askLeader(
                                     group.getCoordinatorId(),
                                     "the lag of group " + name,
                                     InspectionServiceGrpc.getGetGroupLagMethod(),

@@ -13,6 +13,7 @@ import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Pause;
 import io.quorate.cli.bundle.Part;
 import io.quorate.client.ClientConfig;
+import io.quorate.client.QuorateException;
 import io.quorate.client.grpc.DirectChannels;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.DescribeClusterRequest;
@@ -26,7 +27,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Asks chosen nodes. A question without an answer is no error: it is noted among the things that the bundle lacks. */
 final class NodeCalls implements AutoCloseable {
-    private static final long QUOTA_PAUSE_MILLIS = 100;
+    private static final long PAUSE_MILLIS = 100;
+    private static final int LEADER_RETRIES = 20;
+    private static final List<String> LEADER_CHANGES = List.of("NOT_LEADER", "NO_LEADER", "LEADERSHIP_LOST");
 
     private final DirectChannels channels;
     private final Duration timeout;
@@ -58,12 +61,21 @@ final class NodeCalls implements AutoCloseable {
      * @throws CliException if the user lacks the right
      */
     <Q, P> Optional<P> ask(int node, String what, MethodDescriptor<Q, P> method, Q request) {
+        return ask(node, what, method, request, 0);
+    }
+
+    /** Like {@link #ask}, for a question that only a leader answers. The leadership may have left that node. */
+    <Q, P> Optional<P> askLeader(int node, String what, MethodDescriptor<Q, P> method, Q request) {
+        return ask(node, what, method, request, LEADER_RETRIES);
+    }
+
+    private <Q, P> Optional<P> ask(int node, String what, MethodDescriptor<Q, P> method, Q request, int retries) {
         String address = addresses.get(node);
         if (address == null) {
             return lack(what, "node " + node + " has not answered");
         }
         return reached.computeIfAbsent(node, id -> isAt(id, address))
-                ? call(node, address, what, method, request)
+                ? call(node, address, what, method, request, retries)
                 : Optional.empty();
     }
 
@@ -75,7 +87,7 @@ final class NodeCalls implements AutoCloseable {
                 .setLocal(true)
                 .setOnlyTopic("")
                 .build();
-        return call(node, address, what, ClusterServiceGrpc.getDescribeClusterMethod(), request)
+        return call(node, address, what, ClusterServiceGrpc.getDescribeClusterMethod(), request, 0)
                 .flatMap(found ->
                         found.getNodeId() == node && found.getClusterId().equals(clusterId)
                                 ? Optional.of(found)
@@ -86,7 +98,8 @@ final class NodeCalls implements AutoCloseable {
                 .isPresent();
     }
 
-    private <Q, P> Optional<P> call(int node, String address, String what, MethodDescriptor<Q, P> method, Q request) {
+    private <Q, P> Optional<P> call(
+            int node, String address, String what, MethodDescriptor<Q, P> method, Q request, int retries) {
         Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
         CallOptions options = CallOptions.DEFAULT.withDeadline(deadline).withMaxInboundMessageSize(Part.MAX_BYTES);
         while (true) {
@@ -96,15 +109,20 @@ final class NodeCalls implements AutoCloseable {
                 if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
                     return lack(what, "node " + node + " runs an older release");
                 }
-                CliException refusal = CliException.of(DirectChannels.exception(address, e));
+                QuorateException failure = DirectChannels.exception(address, e);
+                if (retries > 0 && LEADER_CHANGES.contains(failure.reason())) {
+                    Pause.millis(PAUSE_MILLIS);
+                    return ask((int) failure.number("leader_id").orElse(node), what, method, request, retries - 1);
+                }
+                CliException refusal = CliException.of(failure);
                 if (refusal.reason().equals("PERMISSION_DENIED")) {
                     throw refusal.withAdvice("a support bundle needs an administrator");
                 }
                 if (!refusal.reason().equals("QUOTA_EXCEEDED")
-                        || deadline.timeRemaining(TimeUnit.MILLISECONDS) <= QUOTA_PAUSE_MILLIS) {
+                        || deadline.timeRemaining(TimeUnit.MILLISECONDS) <= PAUSE_MILLIS) {
                     return lack(what, String.valueOf(refusal.getMessage()));
                 }
-                Pause.millis(QUOTA_PAUSE_MILLIS);
+                Pause.millis(PAUSE_MILLIS);
             }
         }
     }
