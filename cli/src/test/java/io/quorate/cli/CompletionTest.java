@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A script in place of the command prints its arguments, and knows two topics and three nodes. */
+@Tag("tables")
 @DisplayName("Completion in the shell")
 class CompletionTest {
     private static final String STAND_IN = """

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
@@ -262,6 +263,7 @@ class GuardsTest {
 
     @Test
     @Order(Integer.MAX_VALUE) // It stops a node.
+    @Tag("scenarios")
     @DisplayName("says that a partition without a leader was not counted, asks, and still lets a script delete it")
     void silentPartition() {
         int holder = client.admin().createTopic("broken", 3, 1).partitions().stream()

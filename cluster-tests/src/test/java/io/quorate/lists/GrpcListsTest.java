@@ -40,10 +40,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tries each repeated field of each request of the client port. It takes the properties of {@link KafkaListsTest}. */
+@Tag("tables")
 @DisplayName("A request of gRPC with its longest list")
 class GrpcListsTest {
     private static final int WARM_UP_SIZE = 300;

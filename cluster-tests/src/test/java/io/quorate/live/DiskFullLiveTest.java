@@ -21,12 +21,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests promise P7 with real processes and file systems. */
+@Tag("scenarios")
 @DisplayName("Three processes on disks of their own that fill up under load")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class DiskFullLiveTest {

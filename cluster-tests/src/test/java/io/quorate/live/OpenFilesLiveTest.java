@@ -5,11 +5,13 @@ import io.quorate.client.QuorateClient;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("scenarios")
 @DisplayName("A node whose process may have 256 files open")
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
 class OpenFilesLiveTest {

@@ -27,6 +27,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * recycles and runs into a full disk. Any part of the unforced bytes and names may survive. Recovery must find all
  * forced data, no data that was never written, and no damage.
  */
+@Tag("tables")
 @DisplayName("After a power failure at any disk operation")
 class CrashTest {
     private static final Path DIRECTORY = Path.of("/data/groups/7");

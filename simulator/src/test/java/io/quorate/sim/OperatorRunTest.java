@@ -42,6 +42,7 @@ class OperatorRunTest {
     }
 
     @Test
+    @Tag("simulation")
     @DisplayName("does the same again from the same seed")
     void repeats() {
         assertEquals(run(FIRST).traceHash(), run(FIRST).traceHash());

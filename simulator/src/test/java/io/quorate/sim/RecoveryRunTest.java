@@ -11,9 +11,11 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code -Dquorate.recovery.seeds=100} runs more seeds, from {@code -Dquorate.recovery.first} on. */
+@Tag("simulation")
 @DisplayName("A simulated cluster that loses its majority")
 class RecoveryRunTest {
     private static final long SEEDS_OF_EACH_BUILD = 6;

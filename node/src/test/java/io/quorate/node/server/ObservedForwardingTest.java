@@ -8,10 +8,12 @@ import io.quorate.v1.SecurityServiceGrpc;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("scenarios")
 @DisplayName("A cluster in the mode observe")
 @Timeout(120)
 class ObservedForwardingTest {
