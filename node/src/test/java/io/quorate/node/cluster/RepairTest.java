@@ -32,6 +32,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.LogEntry;
@@ -250,6 +251,35 @@ class RepairTest {
         cluster.await("the move has ended", () -> node.api().view().localGroups().stream()
                 .anyMatch(open -> open.groupId() == group && open.role() == ReplicaRole.LEADER));
         assertEquals(batches, marks(node, single).highWatermark());
+    }
+
+    @Test
+    @DisplayName("a log without a file of its tenure is repaired, although it is too damaged to show that tenure")
+    void unknownTenure() {
+        fill();
+        for (int replicas : List.of(1, 3)) {
+            cluster.alter("orders", TopicSettings.Change.NONE, 0, replicas).value();
+            cluster.run(3_000);
+        }
+        VirtualNode node = cluster.running().stream()
+                .filter(member -> member.disk().exists(Path.of("/data/stays/1")))
+                .findFirst()
+                .orElseThrow();
+        node.kill();
+        node.disk().lose(Path.of("/data/stays/1"));
+        for (Path segment : segments(node, 1)) {
+            node.disk().corrupt(segment, FIRST_FRAME + 10, 1);
+            Path index = Path.of(segment.toString().replace(".log", ".index"));
+            if (node.disk().exists(index)) {
+                node.disk().lose(index);
+            }
+        }
+
+        node.start();
+
+        awaitRepaired(node, 1);
+        cluster.await("the replica has caught up", () -> marks(node, orders).highWatermark() == BATCHES);
+        assertEquals(readLocally(cluster.leader(orders)), readLocally(node));
     }
 
     @Test

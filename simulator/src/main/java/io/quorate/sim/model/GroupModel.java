@@ -25,10 +25,12 @@ import io.quorate.raft.message.VoteRequest;
 import io.quorate.raft.message.VoteResponse;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -65,6 +67,7 @@ public final class GroupModel {
     private final long groupId;
     private final Membership initial;
     private final Map<NodeId, ModelMember> members = new TreeMap<>();
+    private final Set<NodeId> started = new TreeSet<>();
     private final Map<EntryId, Link> created = new HashMap<>();
     private final Map<Long, NodeId> leaders = new TreeMap<>();
     private final Map<Long, ModelLog> logsOfLeaders = new TreeMap<>();
@@ -112,12 +115,22 @@ public final class GroupModel {
      */
     public void opened(NodeId node, Membership membership, Optional<DurableImages.Image> image) {
         admit(new Membership(List.of(node)));
+        started.add(node);
         restarts.opened(node, member(node), membership, image);
     }
 
-    /** Notes that the member's log is damaged. Its next start is checked by the rules for a repair. */
+    /**
+     * Notes that the member's log is damaged. Its next start is checked by the rules for a repair. A member that never
+     * started has taken over the log of its node's last tenure.
+     */
     public void quarantined(NodeId node) {
         admit(new Membership(List.of(node)));
+        if (!started.contains(node)) {
+            started.stream()
+                    .filter(earlier -> MemberId.node(earlier).equals(MemberId.node(node)))
+                    .max(Comparator.comparingInt(MemberId::tenure))
+                    .ifPresent(earlier -> members.put(node, member(earlier)));
+        }
         member(node).damaged();
     }
 

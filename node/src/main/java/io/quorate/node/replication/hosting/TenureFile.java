@@ -3,13 +3,11 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.DiskFullException;
-import io.quorate.logstore.LostStateException;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.DiskFile;
 import io.quorate.logstore.io.DurableFile;
 import io.quorate.node.replication.group.MemberId;
-import io.quorate.raft.log.NodeId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -123,15 +121,6 @@ final class TenureFile {
         } catch (IOException e) {
             throw StorageException.of(path, "cannot be removed", e);
         }
-    }
-
-    /** The failure of a group without a file, whose log cannot take the file's place. */
-    LostStateException missing(long groupId, NodeId self) {
-        return GroupDirectories.withAdvice(
-                new LostStateException(
-                        path(groupId),
-                        "this node's tenure in the group is missing, and the log is too damaged to show it"),
-                self);
     }
 
     private Path path(long groupId) {

@@ -26,8 +26,9 @@ import org.slf4j.LoggerFactory;
  * Decides what happens to a partition's log when a tenure of this node starts or ends.
  *
  * <p>A log is never removed because its {@link TenureFile} is missing. That usually means tenure 0, but the file may
- * also be lost. So the log itself is asked ({@link LoggedTenure}). If it is too damaged to tell, the replica
- * fails: an empty log in its place might be that of a member which has voted.
+ * also be lost. So the log itself is asked ({@link LoggedTenure}). If it is too damaged to tell, the present
+ * member takes it over with its term and vote, and repairs it: an empty log in its place might be that of a member which
+ * has voted. The file is written once the log names the tenure.
  *
  * <p>Blocks; one call at a time for each group. After a failure, a call can be repeated.
  */
@@ -66,7 +67,11 @@ final class Tenures {
         if (recorded.isEmpty() && tenure == 0) {
             return openFirst(name);
         }
-        Tenure known = recorded.or(() -> askLog(groupId)).orElseThrow(() -> files.missing(groupId, self));
+        Optional<Tenure> found = recorded.or(() -> askLog(groupId));
+        if (found.isEmpty()) {
+            return Optional.of(directories.openPartition(name));
+        }
+        Tenure known = found.get();
         if (known.number() > tenure || known.number() == tenure && known.isOver()) {
             return Optional.empty();
         }
