@@ -130,8 +130,8 @@
     <japicmp.version>0.27.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
 
-    <!-- A test with a tag needs another program, and runs in the suite of that name (.ci/suite). The tests of file systems run
-         here too, but mount none. -->
+    <!-- A test with a tag needs another program or much time, and runs in the suite of that name (.ci/suite). The tests of file
+         systems run here too, but mount none. -->
     <excludedGroups>any() &amp; !filesystems</excludedGroups>
   </properties>
 
