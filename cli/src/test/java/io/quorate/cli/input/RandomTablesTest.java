@@ -13,10 +13,12 @@ import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** {@code -Dtables.seeds=N} and {@code -Dtables.first=SEED} run other tables. */
+@Tag("tables")
 @DisplayName("A random table")
 class RandomTablesTest {
     private static final long FIRST = Long.getLong("tables.first", 0);
