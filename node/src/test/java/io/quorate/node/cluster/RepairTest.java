@@ -16,6 +16,7 @@ import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.ClusterView.ScrubView;
@@ -31,6 +32,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.LogEntry;
@@ -121,6 +123,12 @@ class RepairTest {
         return node;
     }
 
+    private static void killAndDamageEnd(VirtualNode node, long group) {
+        node.kill();
+        Path last = segments(node, group).get(segments(node, group).size() - 1);
+        node.disk().corrupt(last, lastByte(node.disk(), last), 1);
+    }
+
     private void awaitRepaired(VirtualNode node, long group) {
         cluster.await(
                 node.id() + " has opened the log",
@@ -174,9 +182,7 @@ class RepairTest {
         fill();
         VirtualNode node = cluster.follower(orders);
         long generation = marks(node, orders).generation();
-        node.kill();
-        Path last = segments(node, 1).get(segments(node, 1).size() - 1);
-        node.disk().corrupt(last, lastByte(node.disk(), last), 1);
+        killAndDamageEnd(node, 1);
 
         node.start();
         cluster.await(
@@ -188,6 +194,92 @@ class RepairTest {
         cluster.await("the replica has caught up", () -> marks(node, orders).highWatermark() == BATCHES);
         assertEquals(readLocally(cluster.leader(orders)), readLocally(node));
         assertTrue(marks(node, orders).generation() > generation);
+    }
+
+    @ParameterizedTest(name = "it is a learner, and not a dead voter: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("the new generation begins although a member that has all entries cannot lead")
+    void memberCannotLead(boolean isLearner) {
+        cluster = VirtualCluster.started(isLearner ? 6 : 5);
+        cluster.run(1_000);
+        cluster.node(1).kill();
+        cluster.await(
+                "node 1 has the role that it keeps",
+                () -> view(cluster.metadataLeader(), 0).voters().contains(1) != isLearner);
+        cluster.node(1).start();
+        cluster.run(3_000);
+        if (!isLearner) {
+            cluster.node(1).kill();
+        }
+        VirtualNode node = cluster.running().stream()
+                .filter(candidate -> candidate != cluster.metadataLeader() && candidate != cluster.node(1))
+                .findFirst()
+                .orElseThrow();
+        killAndDamageEnd(node, 0);
+
+        node.start();
+
+        assertEquals(ReplicaRole.QUARANTINED, view(node, 0).role());
+        awaitRepaired(node, 0);
+    }
+
+    @Test
+    @DisplayName("the new generation begins although the leader is the only voter, so that a move to the replica ends")
+    void onlyVoter() {
+        long group =
+                cluster.create("single", 1, 1, 0).value().partitions().get(0).groupId();
+        TopicPartition single = new TopicPartition("single", 0, group);
+        // So many that the replica is still a learner when it has the first ones.
+        int batches = 15 * BATCHES;
+        for (int i = 0; i < batches; i++) {
+            cluster.append(single, plain(i + "x".repeat(40_000)));
+        }
+        VirtualNode leader = cluster.leader(single);
+        VirtualNode node = cluster.bystander(single);
+        cluster.change(new ClusterChange.MovePartition(
+                        "single", 0, List.of(node.id().value())))
+                .value();
+        cluster.await("the new member has entries", () -> view(leader, group).followers().stream()
+                .anyMatch(follower -> follower.matchIndex() > 2));
+        killAndDamageEnd(node, group);
+        assertEquals(List.of(leader.id().value()), view(leader, group).voters());
+
+        node.start();
+
+        cluster.await("the replica is quarantined", () -> node.api().view().localGroups().stream()
+                .anyMatch(open -> open.role() == ReplicaRole.QUARANTINED));
+        cluster.await("the move has ended", () -> node.api().view().localGroups().stream()
+                .anyMatch(open -> open.groupId() == group && open.role() == ReplicaRole.LEADER));
+        assertEquals(batches, marks(node, single).highWatermark());
+    }
+
+    @Test
+    @DisplayName("a log without a file of its tenure is repaired, although it is too damaged to show that tenure")
+    void unknownTenure() {
+        fill();
+        for (int replicas : List.of(1, 3)) {
+            cluster.alter("orders", TopicSettings.Change.NONE, 0, replicas).value();
+            cluster.run(3_000);
+        }
+        VirtualNode node = cluster.running().stream()
+                .filter(member -> member.disk().exists(Path.of("/data/stays/1")))
+                .findFirst()
+                .orElseThrow();
+        node.kill();
+        node.disk().lose(Path.of("/data/stays/1"));
+        for (Path segment : segments(node, 1)) {
+            node.disk().corrupt(segment, FIRST_FRAME + 10, 1);
+            Path index = Path.of(segment.toString().replace(".log", ".index"));
+            if (node.disk().exists(index)) {
+                node.disk().lose(index);
+            }
+        }
+
+        node.start();
+
+        awaitRepaired(node, 1);
+        cluster.await("the replica has caught up", () -> marks(node, orders).highWatermark() == BATCHES);
+        assertEquals(readLocally(cluster.leader(orders)), readLocally(node));
     }
 
     @Test

@@ -6,13 +6,11 @@ import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
-import io.quorate.raft.FollowerStatus;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
@@ -93,7 +91,7 @@ final class RepairSource {
 
     private void answer(NodeId from, PeerMessage.RepairRequest request) {
         if (request.newTerm()) {
-            handOverForNewTerm(from, request.term());
+            startNewTerm(from, request.term());
         }
         EntryId committed = replica.appliedId();
         long last =
@@ -136,28 +134,24 @@ final class RepairSource {
     }
 
     /**
-     * Starts a new term by handing over, if this replica leads a term that the peer may have been in. The peer does not
-     * know where its log ended. It only knows that its acknowledged entries come before the first entry of a newer
-     * term.
+     * Starts a new term, if this replica leads a term that the peer may have been in. The peer does not know where its log
+     * ended. It only knows that its acknowledged entries come before the first entry of a newer term.
      */
-    private void handOverForNewTerm(NodeId from, long term) {
+    private void startNewTerm(NodeId from, long term) {
         RaftCore core = replica.core();
         if (core.role() != RaftCore.Role.LEADER
                 || core.term() > term
                 || core.transferTarget().isPresent()) {
             return;
         }
-        core.followers().stream()
-                .filter(follower -> !MemberId.node(follower.follower()).equals(from))
-                .max(Comparator.comparingLong(FollowerStatus::matchIndex))
-                .ifPresent(best -> {
-                    LOG.info(
-                            "{}: {} hands over to {}: node {} needs a new generation to repair its log",
-                            replica.name(),
-                            self,
-                            MemberId.readable(best.follower()),
-                            from.value());
-                    replica.handOver(best.follower());
-                });
+        String reason = "node " + from.value() + " needs a new generation to repair its log";
+        if (core.membership().isOnlyVoter(core.self())) {
+            replica.renewTerm(reason);
+            return;
+        }
+        replica.bestFollower(follower -> !MemberId.node(follower).equals(from)).ifPresent(best -> {
+            LOG.info("{}: {} hands over to {}: {}", replica.name(), self, MemberId.readable(best), reason);
+            replica.handOver(best);
+        });
     }
 }

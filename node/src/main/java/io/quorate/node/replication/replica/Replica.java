@@ -39,6 +39,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -455,12 +456,23 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         return running && listener.hasRedirectedWriters();
     }
 
+    /** See {@link LeaderFitness#bestFollower}. */
+    public Optional<NodeId> bestFollower(Predicate<NodeId> isWanted) {
+        return fitness.bestFollower(isWanted);
+    }
+
     /** Hands leadership to another voter; see {@link RaftCore#transferLeadership}. */
     public TransferResult handOver(NodeId target) {
         TransferResult result = answer(
                 () -> core.transferLeadership(target), () -> new TransferResult.Refused("the replica has failed"));
         markDirty();
         return result;
+    }
+
+    /** See {@link RaftCore#renewTerm}. */
+    public void renewTerm(String reason) {
+        run(() -> core.renewTerm(reason));
+        markDirty();
     }
 
     /** Stops the replica, and closes the log after the queued writes. {@code onClosed} runs on the event loop. */

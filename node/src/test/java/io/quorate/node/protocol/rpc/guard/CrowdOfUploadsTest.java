@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.quorate.node.testing.TimedLoop;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +20,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("When more requests arrive at once than their memory holds")
 class CrowdOfUploadsTest {
-    private static final byte[] FRAME = new byte[16 << 10];
     private static final int FRAMES = 64;
+
+    /** It begins with the prefix of a whole request. In later frames those bytes are data. */
+    private static final byte[] FRAME = ByteBuffer.allocate(16 << 10)
+            .putInt(1, FRAMES * (16 << 10) - UnfinishedRequests.PREFIX_BYTES)
+            .array();
+
     private static final int ROOM = 64;
     private static final int CROWD = 500;
 
@@ -28,15 +34,31 @@ class CrowdOfUploadsTest {
     private final UnfinishedRequests requests =
             new UnfinishedRequests((long) ROOM * FRAMES * FRAME.length, time.clock());
 
+    private Duration frameTime = Duration.ofNanos(100_000);
     private int finished;
     private int sentFrames;
 
-    @Test
+    @ParameterizedTest(name = "the node gets {0} MB in a second")
+    @ValueSource(ints = {160, 16, 4})
     @DisplayName("some finish, although they send in turns and a new one replaces each that ends")
-    void busyCrowd() {
+    void busyCrowd(int megabytesPerSecond) {
+        frameTime = Duration.ofMillis(16).dividedBy(megabytesPerSecond);
+
         sendInTurns(4 * FRAMES);
 
         assertTrue(finished >= ROOM, finished + " have finished");
+    }
+
+    @Test
+    @DisplayName("those that have room finish before the port has received twice that memory")
+    void earlyFinish() {
+        List<Call> crowd = Stream.generate(Call::new).limit(CROWD).toList();
+        for (int round = 0; round < FRAMES; round++) {
+            crowd.stream().filter(call -> !call.ended).forEach(Call::sendFrame);
+        }
+
+        assertTrue(finished >= ROOM - 1, finished + " have finished");
+        assertTrue(sentFrames < 2 * ROOM * FRAMES, sentFrames + " frames were sent");
     }
 
     @Test
@@ -84,6 +106,20 @@ class CrowdOfUploadsTest {
         assertTrue(finished >= ROOM, finished + " have finished");
     }
 
+    @Test
+    @DisplayName("those that send just enough not to be silent keep half of the memory at most")
+    void slowSenders() {
+        List<Call> slow = Stream.generate(Call::new).limit(ROOM).toList();
+        for (int turn = 0; turn < 16; turn++) {
+            time.pass(Duration.ofSeconds(2));
+            slow.forEach(Call::sendFrame);
+        }
+
+        sendInTurns(FRAMES);
+
+        assertTrue(slow.stream().filter(call -> !call.ended).count() <= ROOM / 2);
+    }
+
     private List<Call> stall(int count) {
         List<Call> calls = Stream.generate(Call::new).limit(count).toList();
         calls.forEach(call -> call.send((FRAMES - 1) * FRAME.length));
@@ -119,10 +155,9 @@ class CrowdOfUploadsTest {
             }
         }
 
-        /** The node gets 160 MB in a second. */
         void send(int bytes) {
             for (int left = bytes; left > 0; left -= FRAME.length) {
-                time.pass(Duration.ofNanos(100_000));
+                time.pass(frameTime);
                 upload.beforeFrame(Unpooled.wrappedBuffer(FRAME, 0, Math.min(left, FRAME.length)), false);
                 upload.afterFrame();
             }
