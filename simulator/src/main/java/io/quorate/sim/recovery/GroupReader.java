@@ -31,8 +31,10 @@ final class GroupReader {
 
     private final Set<Payload> processed = new LinkedHashSet<>();
 
-    /** The first kept batch, each time that the group began at it. */
-    private final List<StoredBatch> starts = new ArrayList<>();
+    /** The offsets that a read has passed, because they were trimmed or compacted. */
+    private record Hole(long from, StoredBatch next) {}
+
+    private final List<Hole> holes = new ArrayList<>();
 
     GroupReader(UncheckedCluster cluster, PartitionClients clients) {
         this.cluster = cluster;
@@ -54,13 +56,21 @@ final class GroupReader {
                         read(new ReadSpec.From.Earliest());
                     } else if (result instanceof Result.Ok<List<StoredBatch>> entries
                             && !entries.value().isEmpty()) {
-                        if (from instanceof ReadSpec.From.Earliest) {
-                            starts.add(entries.value().get(0));
-                        }
-                        entries.value().forEach(entry -> processed.add(entry.payload()));
-                        commit(entries.value().get(entries.value().size() - 1));
+                        process(from, entries.value());
                     }
                 }));
+    }
+
+    private void process(ReadSpec.From from, List<StoredBatch> entries) {
+        long position = from instanceof ReadSpec.From.Offset at ? at.offset() : 0;
+        for (StoredBatch entry : entries) {
+            if (entry.baseOffset() > position && (position == 0 || clients.isCompacted())) {
+                holes.add(new Hole(position, entry));
+            }
+            processed.add(entry.payload());
+            position = entry.nextOffset();
+        }
+        commit(entries.get(entries.size() - 1));
     }
 
     private void commit(StoredBatch last) {
@@ -92,10 +102,14 @@ final class GroupReader {
         cluster.atAll(node -> node.groups().ifOkOrElse(groups -> request.accept(groups.kafkaOffsets()), refusal -> {}));
     }
 
-    /** A restore brings back a record if it loses the trim. The group has passed that record rightly. */
-    private boolean wasTrimmed(StoredBatch batch) {
-        return starts.stream()
-                .anyMatch(first -> batch.baseOffset() < first.baseOffset() && batch.generation() <= first.generation());
+    /** A restore brings back a record if it loses the trim, or the record that replaced it. The group has passed it rightly. */
+    private boolean wasGone(StoredBatch batch) {
+        return holes.stream()
+                .filter(hole -> hole.from() == 0
+                        || KeyedRecords.sharedKeyOf(batch.payload()).isPresent())
+                .anyMatch(hole -> hole.from() <= batch.baseOffset()
+                        && batch.baseOffset() < hole.next().baseOffset()
+                        && batch.generation() <= hole.next().generation());
     }
 
     /** @param log read after the offset was fetched */
@@ -104,8 +118,8 @@ final class GroupReader {
             Violation.require(
                     entry.baseOffset() >= committed
                             || processed.contains(entry.payload())
-                            || wasTrimmed(entry)
-                            || LossMarker.isOne(entry),
+                            || LossMarker.isOne(entry)
+                            || wasGone(entry),
                     Invariant.EVERY_RECORD_IS_CONSUMED,
                     "the group of %s has the offset %d, but has not processed the record at %d",
                     clients.partition(),
