@@ -107,7 +107,12 @@ public final class CompactedTopic implements Workload.FirstTopic {
     @Override
     public void finish() {
         finished = true;
-        setting.finish();
+        // A replica that has lost the newest base waits for the leader's, and a wrong clock may keep the records young.
+        setting.finish(minLagMillis > 0 && !outlastsTheRun(minLagMillis) && !areAllClocksRight());
+    }
+
+    private boolean areAllClocksRight() {
+        return nodes.stream().allMatch(node -> node.clock().isRight());
     }
 
     @Override
@@ -121,8 +126,7 @@ public final class CompactedTopic implements Workload.FirstTopic {
         if (!setting.isOnForGood()) {
             return List.of("compaction is not switched on");
         }
-        boolean erases = maxLagMillis < HOUR_MILLIS
-                && nodes.stream().allMatch(node -> node.clock().isRight());
+        boolean erases = maxLagMillis < HOUR_MILLIS && areAllClocksRight();
         return disks.values().stream()
                 .flatMap(files -> files.whyUnsettled(erases).stream())
                 .toList();

@@ -38,6 +38,9 @@ final class CompactionSwitch {
 
     private boolean finished;
 
+    /** Whether the minimum lag must still be set to 0. */
+    private boolean dropsLag;
+
     /** The number of the request that counts, and of the last one that a node has begun. */
     private int requests;
 
@@ -57,23 +60,26 @@ final class CompactionSwitch {
         if (wanted) {
             oracle.bases().onMayBeOn();
         }
-        if (switches && partitions.size() == 1) {
+        if (partitions.size() == 1) {
             switchLater(partition.name().topic());
         }
     }
 
-    void finish() {
+    void finish(boolean dropsLag) {
+        this.dropsLag = dropsLag;
         finished = true;
     }
 
     boolean isOnForGood() {
-        return finished && wanted && isSet;
+        return finished && wanted && isSet && !dropsLag;
     }
 
     private void switchLater(String topic) {
         clients.after((wanted ? 1 : OFF_MILLIS_MIN) + prng.nextInt(PAUSE_MILLIS_MAX), "compaction-switch", () -> {
-            if (!isOnForGood()) {
-                wanted = !wanted;
+            if (!switches && !finished) {
+                switchLater(topic);
+            } else if (!isOnForGood()) {
+                wanted = finished || !wanted;
                 isSet = false;
                 if (wanted) {
                     partitions.forEach(oracle -> oracle.bases().onMayBeOn());
@@ -88,7 +94,8 @@ final class CompactionSwitch {
     private void send(String topic, int node) {
         int request = ++requests;
         ClientPort port = clients.connect(node, prng);
-        TopicSettings.Change change = TopicSettings.Change.NONE.with(TopicSetting.COMPACTION, wanted ? "on" : "off");
+        TopicSettings.Change onOrOff = TopicSettings.Change.NONE.with(TopicSetting.COMPACTION, wanted ? "on" : "off");
+        TopicSettings.Change change = dropsLag ? onOrOff.with(TopicSetting.MIN_COMPACTION_LAG_MS, 0L) : onOrOff;
         port.<TopicView>ask(
                 Actions.alterTopic(topic, false, change.values().keySet()),
                 (grant, done) -> {
@@ -119,6 +126,7 @@ final class CompactionSwitch {
         answer.ifOkOrElse(
                 view -> {
                     isSet = true;
+                    dropsLag &= view.settings().get(TopicSetting.MIN_COMPACTION_LAG_MS) > 0;
                     if (!wanted) {
                         clients.sightings().met(RareState.COMPACTION_SWITCHED_OFF);
                         partitions.forEach(oracle -> oracle.bases().onOff(oracle.nextOffset()));
