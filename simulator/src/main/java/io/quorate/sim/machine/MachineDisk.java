@@ -47,6 +47,7 @@ public final class MachineDisk {
     public static final int SEGMENT_HEADER_BYTES = 4096;
 
     private static final Pattern SEGMENT = Pattern.compile("\\d{20}\\.log");
+    private static final Pattern SNAPSHOT = Pattern.compile("\\d{20}\\.snapshot");
     private static final int SECTOR_BYTES = 512;
     private static final int JOURNAL_ROTS_ONE_IN = 4;
 
@@ -416,17 +417,19 @@ public final class MachineDisk {
 
     /** The first index of the newest segment of a group's log; 0 if there is none. */
     public long newestSegment(long groupId) {
-        return segments(groupId).max().orElse(0);
+        return indexesOf(SEGMENT, groupId).max().orElse(0);
     }
 
-    /** The first index of the oldest segment of a group's log; 0 if there is none. */
-    public long oldestSegment(long groupId) {
-        return segments(groupId).min().orElse(0);
+    /** Where a group's log begins; 0 if it has no segment. One that a snapshot replaces may still have later segments. */
+    public long firstIndex(long groupId) {
+        return Math.min(
+                indexesOf(SEGMENT, groupId).min().orElse(0),
+                indexesOf(SNAPSHOT, groupId).max().orElse(0) + 1);
     }
 
-    private LongStream segments(long groupId) {
+    private LongStream indexesOf(Pattern files, long groupId) {
         return current.list(DATA_DIRECTORY.resolve("groups").resolve(Long.toString(groupId))).stream()
-                .filter(SEGMENT.asMatchPredicate())
+                .filter(files.asMatchPredicate())
                 .mapToLong(name -> Long.parseLong(name.substring(0, 20)));
     }
 

@@ -33,7 +33,7 @@ final class BaseDisks {
     private static final int PAUSE_MILLIS_MAX = 400;
 
     /** The end of a value of {@code BatchMaker}, without its padding: the partition, the writer and a number. */
-    private static final Pattern VALUE = Pattern.compile("topic-0/[^#\\p{Cntrl}]{1,30}#\\d+");
+    private static final Pattern VALUE = Pattern.compile("topic-0/[^#\\p{Cntrl}]{1,30}#\\d+(?=\\.\\.)");
 
     private final SimulatedPartition partition;
     private final GroupOracle oracle;
@@ -86,7 +86,7 @@ final class BaseDisks {
 
     /** A power failure at this moment must leave every record that is not trimmed, in the log or in the base. */
     private void checkWhole(MachineDisk disk) {
-        long firstIndex = disk.oldestSegment(groupId);
+        long firstIndex = disk.firstIndex(groupId);
         long firstOffset = firstIndex <= 1
                 ? 0
                 : oracle.committed().get((int) firstIndex - 2).nextOffset();
@@ -183,7 +183,8 @@ final class BaseDisks {
             node.disk().forEachFile((file, text) -> VALUE.matcher(text)
                     .results()
                     .map(MatchResult::group)
-                    .filter(erased::contains)
+                    // Only an operator deletes a log that is set aside.
+                    .filter(value -> erased.contains(value) && !file.toString().contains("/set-aside/"))
                     .limit(1)
                     .forEach(value ->
                             found.add("has the replaced value " + value + " in " + file + " on " + node.id())));

@@ -79,7 +79,8 @@ public final class BatchMaker {
     }
 
     private byte[] value(long number) {
-        byte[] name = (writer + "#" + number).getBytes(StandardCharsets.UTF_8);
+        // The end of a block can cut a number in two, so a search in files needs a sign that the number is whole.
+        byte[] name = (writer + "#" + number + (keys > 0 ? ".." : "")).getBytes(StandardCharsets.UTF_8);
         byte[] value = Arrays.copyOf(name, name.length + prng.nextInt(options.valueBytesMax() + 1));
         Arrays.fill(value, name.length, value.length, (byte) '.');
         return value;
