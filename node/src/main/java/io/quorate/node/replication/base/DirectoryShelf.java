@@ -109,7 +109,7 @@ public record DirectoryShelf(Disk disk, Path directory) implements Shelf {
                 disk.forceDirectory(requireNonNull(directory.getParent()));
             }
         } catch (IOException e) {
-            throw StorageException.of(directory, "cannot delete the directory", e);
+            throw StorageException.of(directory, "cannot be deleted", e);
         }
     }
 
