@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
 public final class TopicCursor {
     private static final int VERSION = 1;
     private static final long NONE = -1;
-    private static final int MAX_CHARS = 16 << 10;
+
+    /** Leaves 18 bytes for each of 1,000 partitions: for its offset, its swept offset and its generation. */
+    private static final int MAX_CHARS = 24 << 10;
+
     private static final int MAX_VARINT_BYTES = 10;
     private static final long BEHIND_RETRY_MILLIS = 100;
 

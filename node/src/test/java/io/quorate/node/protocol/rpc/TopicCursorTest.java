@@ -3,7 +3,9 @@ package io.quorate.node.protocol.rpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -24,5 +26,21 @@ class TopicCursorTest {
         assertEquals(text, cursor.toText());
         assertEquals(text, read.toText());
         assertEquals(sweptOffset, read.sweptOffset(0));
+    }
+
+    @Test
+    @DisplayName(
+            "is taken back for the most partitions, each with a trillion offsets before it and as many swept after it")
+    void largest() throws Exception {
+        int partitions = MetadataLimits.MAX_PARTITIONS_PER_TOPIC;
+        TopicCursor cursor = TopicCursor.parse("", "table", 7, partitions);
+        for (int partition = 0; partition < partitions; partition++) {
+            cursor.set(partition, 1L << 40, 1 + partition);
+            cursor.setSweptOffset(partition, 1L << 41);
+        }
+
+        TopicCursor read = TopicCursor.parse(cursor.toText(), "table", 7, partitions);
+
+        assertEquals(1L << 41, read.sweptOffset(partitions - 1));
     }
 }
