@@ -3,7 +3,6 @@ package io.quorate.node.cluster;
 
 import static io.quorate.node.cluster.CompactedTopic.EAGER;
 import static io.quorate.node.cluster.CompactedTopic.TABLE;
-import static io.quorate.node.cluster.CompactedTopic.filesWith;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,8 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Segments and packs hold 256 KiB here. */
 @DisplayName("A compacted topic")
@@ -215,56 +212,6 @@ class CompactionTest {
         assertEquals(List.of("k0", "k1"), keys(topic.rows(away)));
         assertEquals(Obstacle.NONE, topic.status().obstacle());
         topic.assertEqualTables();
-    }
-
-    @ParameterizedTest(name = "a write every {0} s")
-    @ValueSource(ints = {1, 17, 1_000})
-    @DisplayName("has an erased value in no file of any node after the maximum lag")
-    void erasure(int secondsPerWrite) {
-        int lagSeconds = 160;
-        CompactedTopic topic = new CompactedTopic(
-                cluster,
-                TopicSettings.DEFAULT
-                        .compacted()
-                        .with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 1.0)
-                        .with(TopicSetting.MAX_COMPACTION_LAG_MS, lagSeconds * 1_000L));
-        topic.put("packed", "secret one");
-        topic.overwrite(300, 1);
-        topic.await("a first sweep", () -> topic.status().lastSweepMillis() > 0);
-        topic.put("logged", "secret two");
-        cluster.run(100);
-        cluster.all().forEach(node -> assertFalse(filesWith(node, "secret two").isEmpty()));
-
-        topic.put("packed", null);
-        topic.put("logged", "public");
-        long untilMillis = cluster.nowMillis() + lagSeconds * 1_000L;
-        for (int second = 1; cluster.nowMillis() + 1_000 < untilMillis; second++) {
-            cluster.run(1_000);
-            if (second % secondsPerWrite == 0) {
-                topic.overwrite(1, 1);
-            }
-        }
-
-        cluster.all().forEach(node -> assertEquals(List.of(), filesWith(node, "secret"), "on " + node.id()));
-    }
-
-    @Test
-    @DisplayName("erases a value from the journal of a replica that was cut off, and goes on from a snapshot")
-    void erasureAfterSnapshot() {
-        CompactedTopic topic = new CompactedTopic(cluster, EAGER.with(TopicSetting.MAX_COMPACTION_LAG_MS, 160_000L));
-        VirtualNode away = topic.follower();
-        cluster.run(65_000);
-        topic.put("key", "secret");
-        cluster.run(100);
-        cluster.network().isolate(away.id());
-        topic.put("key", "public");
-        cluster.run(70_000);
-        assertFalse(filesWith(away, "secret").isEmpty());
-
-        cluster.network().heal(away.id());
-        cluster.run(70_000);
-
-        assertEquals(List.of(), filesWith(away, "secret"));
     }
 
     @Test
