@@ -28,14 +28,14 @@ enum Client {
 
     private static final Map<String, ClassLoader> LOADERS = new HashMap<>();
 
-    /** Skips the test unless {@code -Dkafka.clients} has this client. */
-    void assumeChosen() {
-        assumeTrue(name().matches(System.getProperty("kafka.clients", ".*")), "-Dkafka.clients leaves it out");
+    /** Whether {@code -Dkafka.clients} has this client. */
+    boolean isChosen() {
+        return name().matches(System.getProperty("kafka.clients", ".*"));
     }
 
     /** Starts the driver. The package describes verbs and options. */
     Driver start(String verb, List<String> options) throws IOException {
-        assumeChosen();
+        assumeTrue(isChosen(), "-Dkafka.clients leaves it out");
         List<String> arguments = new ArrayList<>(List.of(verb));
         arguments.addAll(options);
         if (this == JAVA_4_4_KIP_848 || this == CONFLUENT_KIP_848) {

@@ -16,19 +16,23 @@ import io.quorate.testkit.TestClusterConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 @Tag("kafka-clients")
 @DisplayName("A client of Kafka that reads a compacted topic")
@@ -40,67 +44,87 @@ class CompactedTopicTest {
             "max.compaction.lag.ms", "200",
             "delete.retention.ms", "0"));
 
-    private static TestCluster cluster;
+    @AutoClose
+    private final TestCluster cluster =
+            TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
 
+    private final NumberedTopic topic = NumberedTopic.create(cluster, 3);
     private final Map<Integer, String> table = new TreeMap<>();
+    private final Map<Client, Driver> consumers = new EnumMap<>(Client.class);
     private List<String> codecs = List.of();
 
-    @SuppressWarnings("NullAway.Init") // The test creates it, unless its client is left out.
-    private NumberedTopic topic;
-
-    @BeforeAll
-    static void start() {
-        cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "100"));
+    /** Clients share a topic, because its compaction costs more than their reading. Each of them reads gzip. */
+    static Stream<Arguments> clientsByCodecs() {
+        return Stream.of(Client.values())
+                .filter(Client::isChosen)
+                .collect(Collectors.groupingBy(
+                        client -> client.codecs().contains("zstd") ? client.codecs() : List.of("none", "gzip"),
+                        LinkedHashMap::new,
+                        Collectors.toList()))
+                .entrySet()
+                .stream()
+                .map(each -> Arguments.of(each.getValue(), each.getKey()));
     }
 
-    @AfterAll
-    static void stop() {
-        cluster.close();
+    @AfterEach
+    void stopConsumers() {
+        consumers.values().forEach(Driver::close);
     }
 
     @ParameterizedTest(name = "{0}")
-    @EnumSource
+    @MethodSource("clientsByCodecs")
     @DisplayName("gets the right table in each codec, through a killed leader, and after it has resumed in a hole")
-    void folds(Client client) throws IOException {
-        client.assumeChosen();
-        cluster.restore();
-        topic = NumberedTopic.create(cluster, 3);
-        codecs = client.codecs();
-        List<Seen> seen = new ArrayList<>();
-        cluster.client().admin().alterTopic(topic.name, 0, 0, EAGER);
+    void folds(List<Client> clients, List<String> theirCodecs) throws IOException {
+        codecs = theirCodecs;
         write(key -> true, "first");
         write(key -> key % 7 == 0, "");
         write(key -> key % 3 == 0, "second");
+        cluster.client().admin().alterTopic(topic.name, 0, 0, EAGER);
         awaitCompacted();
-
-        try (Driver consumer = topic.start(client, "consume")) {
-            consumer.await("it has the table", () -> fold(Seen.by(consumer)).equals(table));
-            assertEquals(table.size(), Seen.by(consumer).size());
-            // This client leaves its first address only when a connection is refused. The test kit resets it.
-            Stream.of(0, 1, 2)
-                    .map(partition -> cluster.leader(topic.name, partition))
-                    .filter(leader -> client != Client.PLATFORMATIC || leader.id() != 1)
-                    .findFirst()
-                    .orElseThrow()
-                    .kill();
-            write(key -> key % 5 == 0, "third");
-            consumer.await(
-                    "it has the next table", () -> fold(Seen.by(consumer)).equals(table));
-            consumer.finish();
-            seen.addAll(Seen.by(consumer));
+        for (Client client : clients) {
+            Driver consumer = consume(client);
+            consumers.put(client, consumer);
+            awaitTable(client + " has the table", List.of(), consumer);
+            assertEquals(table.size(), Seen.by(consumer).size(), client::name);
         }
+
+        // Platformatic's client leaves its first address only when a connection is refused. The test kit resets it.
+        Stream.of(0, 1, 2)
+                .map(partition -> cluster.leader(topic.name, partition))
+                .filter(leader -> leader.id() != 1)
+                .findFirst()
+                .orElseThrow()
+                .kill();
+        write(key -> key % 5 == 0, "third");
+        consumers.forEach((client, consumer) -> awaitTable(client + " has the next table", List.of(), consumer));
+        consumers.values().forEach(Driver::finish);
+
+        // Debian's Python client fails at its start if the address that it tries is reset.
+        cluster.restore();
         write(key -> key % 2 == 0, "replaced-at-once");
         write(key -> key % 2 == 0, "fourth");
         awaitCompacted();
-
-        try (Driver resumed = topic.start(client, "consume")) {
-            resumed.await("it has the last table", () -> fold(Stream.concat(seen.stream(), Seen.by(resumed).stream())
-                            .toList())
-                    .equals(table));
-            resumed.finish();
-            topic.assertAsInTheLog(resumed);
+        for (Client client : clients) {
+            try (Driver resumed = consume(client)) {
+                awaitTable(client + " has the last table", Seen.by(consumers.get(client)), resumed);
+                resumed.finish();
+                topic.assertAsInTheLog(resumed);
+            }
+            assertTrue(topic.isCommittedBy(client.name()), client::name);
         }
-        assertTrue(topic.isCommitted(), () -> topic.group().toString());
+    }
+
+    private Driver consume(Client client) throws IOException {
+        return topic.startInGroup(client.name(), client, "consume");
+    }
+
+    private void awaitTable(String what, List<Seen> before, Driver consumer) {
+        consumer.await(what, () -> {
+            Map<Integer, String> folded = new TreeMap<>();
+            Stream.concat(before.stream(), Seen.by(consumer).stream())
+                    .forEach(record -> folded.put(record.number(), record.value()));
+            return folded.equals(table);
+        });
     }
 
     /**
@@ -136,11 +160,5 @@ class CompactedTopicTest {
 
     private void awaitCompacted() {
         Await.slowly("only the table is left", Driver.LIMIT, () -> topic.log().size() == table.size());
-    }
-
-    private static Map<Integer, String> fold(List<Seen> records) {
-        Map<Integer, String> folded = new TreeMap<>();
-        records.forEach(record -> folded.put(record.number(), record.value()));
-        return folded;
     }
 }

@@ -72,7 +72,11 @@ public final class NumberedTopic {
 
     /** Starts a driver for this topic and its group. */
     Driver start(Client client, String verb, String... options) throws IOException {
-        Stream<String> usual = Stream.of("bootstrap=" + cluster.kafkaAddress(), "topic=" + name, "group=" + name);
+        return startInGroup(name, client, verb, options);
+    }
+
+    Driver startInGroup(String group, Client client, String verb, String... options) throws IOException {
+        Stream<String> usual = Stream.of("bootstrap=" + cluster.kafkaAddress(), "topic=" + name, "group=" + group);
         return client.start(verb, Stream.concat(usual, Stream.of(options)).toList());
     }
 
@@ -157,7 +161,11 @@ public final class NumberedTopic {
 
     /** Whether the group has committed the end of each partition. */
     boolean isCommitted() {
-        List<GroupPosition> positions = cluster.client().groups().offsets(name, name);
+        return isCommittedBy(name);
+    }
+
+    boolean isCommittedBy(String group) {
+        List<GroupPosition> positions = cluster.client().groups().offsets(group, name);
         return positions.stream()
                 .allMatch(position ->
                         position.commit().isPresent() && position.lag().equals(OptionalLong.of(0)));
