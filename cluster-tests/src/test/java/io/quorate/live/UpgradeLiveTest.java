@@ -152,18 +152,20 @@ class UpgradeLiveTest {
     /** Reads all records of the filled partitions, with their offsets. */
     private Map<String, List<String>> contents() {
         Map<String, List<String>> contents = new TreeMap<>();
-        for (PartitionRef partition : FILLED) {
-            List<String> records = new ArrayList<>();
-            try (Reader reader = client.reader(partition.topic(), partition.number(), ReaderConfig.fromStart())) {
-                while (!reader.isFinished()) {
-                    reader.poll(Duration.ofSeconds(10))
-                            .forEach(record -> records.add(
-                                    record.offset() + "=" + new String(record.value(), StandardCharsets.UTF_8)));
-                }
-            }
-            contents.put(partition.toString(), records);
-        }
+        FILLED.forEach(partition -> contents.put(partition.toString(), contentsOf(partition)));
         return contents;
+    }
+
+    private List<String> contentsOf(PartitionRef partition) {
+        List<String> records = new ArrayList<>();
+        try (Reader reader = client.reader(partition.topic(), partition.number(), ReaderConfig.fromStart())) {
+            while (!reader.isFinished()) {
+                reader.poll(Duration.ofSeconds(10))
+                        .forEach(record -> records.add(
+                                record.offset() + "=" + new String(record.value(), StandardCharsets.UTF_8)));
+            }
+        }
+        return records;
     }
 
     /** The verbs of everyday use, on a topic of their own. */
@@ -266,26 +268,23 @@ class UpgradeLiveTest {
             "keeps every record of a topic with the policy compact after the upgrade, until compaction is switched on")
     void compactPolicy() throws Exception {
         released = launcherOf(ReleasedBuild.THIRD);
-        String lines =
-                Files.writeString(directory.resolve("lines"), "a:1\na:2\nb:1\n").toString();
-        List<String> policies = List.of("compact", "compact,delete");
-        try (LiveCluster started = LiveCluster.start(directory, 1, SMALL_SEGMENTS, released)) {
+        try (LiveCluster started = LiveCluster.start(directory, 1, SMALL_SEGMENTS, released);
+                QuorateClient connected = started.connect()) {
             cluster = started;
-            for (String policy : policies) {
-                createEager(released, policy.replace(',', '-'), lines, "--set=cleanup.policy=" + policy);
-            }
-            run(released, "topic", "alter", "compact", "--retention", "1ms");
+            client = connected;
+            createEager("compact", Map.of("cleanup.policy", "compact", "retention.ms", "1"));
+            createEager("compact-delete", Map.of("cleanup.policy", "compact,delete"));
 
             cluster.node(1).process().kill();
             cluster.node(1).start(latest);
             awaitLatestLevel(LiveCluster.START_LIMIT);
             // Once this later topic is compacted, the node has had its chance with the others.
-            createEager(latest, "witness", lines, "--compact");
+            createEager("witness", Map.of("cleanup.policy", "compact", "compaction", "on"));
             awaitCompacted("witness");
 
             String status = run(latest, "cluster", "status");
             for (String topic : List.of("compact", "compact-delete")) {
-                assertEquals("a:1\na:2\nb:1\n", run(released, "read", topic, "-k", ":"));
+                assertEquals("1\n2\n", run(released, "read", topic));
                 assertTrue(status.contains("topic alter " + topic + " --set compaction=on"), status);
             }
             run(latest, "topic", "alter", "compact", "--set", "compaction=on");
@@ -293,14 +292,20 @@ class UpgradeLiveTest {
         }
     }
 
-    private void createEager(List<String> with, String topic, String lines, String policy) {
-        run(with, "topic", "create", topic, policy, "--set=max.compaction.lag.ms=1", "--set=segment.ms=1");
-        run(with, "append", topic, lines, "-k", ":");
+    /** Creates a topic with two values of one key, whose compaction would be due at once. */
+    private void createEager(String topic, Map<String, String> settings) {
+        TopicOptions options = TopicOptions.NONE.withSettings(settings).withSetting("max.compaction.lag.ms", "1");
+        client.admin().createTopic(topic, 1, 1, options);
+        try (PartitionWriter writer = client.writer(topic, 0, ProducerConfig.DEFAULT)) {
+            byte[] key = {'a'};
+            writer.append(List.of(LogRecord.of(key, new byte[] {'1'}), LogRecord.of(key, new byte[] {'2'})))
+                    .join();
+        }
     }
 
     private void awaitCompacted(String topic) {
-        Await.slowly(topic + " is compacted", LiveCluster.START_LIMIT, () -> run(latest, "read", topic, "-k", ":")
-                .equals("a:2\nb:1\n"));
+        Await.slowly(topic + " is compacted", LiveCluster.START_LIMIT, () -> contentsOf(new PartitionRef(topic, 0))
+                .equals(List.of("1=2")));
     }
 
     private void awaitLatestLevel(Duration limit) {
