@@ -94,11 +94,30 @@ public final class ClientStream {
 
     /** Call this on the socket's loop while the call starts, so that no frame is missed. */
     public void watch(Arrivals arrivals) {
+        http2Stream().setProperty(tap().key, arrivals);
+        connection.setCumulator(SocketMemory::join);
+    }
+
+    /** Runs the step whenever the client has acknowledged settings of this connection. Socket's loop only. */
+    public void afterSettingsAck(Runnable step) {
+        tap().afterSettingsAck = step;
+    }
+
+    /** The context of the connection's HTTP/2 handler. */
+    public ChannelHandlerContext context() {
+        return context;
+    }
+
+    /** Socket's loop only, while the call starts. */
+    public Http2Stream http2Stream() {
+        return connection.connection().stream(id);
+    }
+
+    private Tap tap() {
         Http2FrameListener present = connection.decoder().frameListener();
         Tap tap = present instanceof Tap installed ? installed : new Tap(present, connection.connection());
         connection.decoder().frameListener(tap);
-        connection.connection().stream(id).setProperty(tap.key, arrivals);
-        connection.setCumulator(SocketMemory::join);
+        return tap;
     }
 
     /** Drops the queued messages of both directions and sends the status. To gRPC, the call then looks cancelled. */
@@ -147,11 +166,18 @@ public final class ClientStream {
     private static final class Tap extends Http2FrameListenerDecorator {
         private final Http2Connection streams;
         private final Http2Connection.PropertyKey key;
+        private Runnable afterSettingsAck = () -> {};
 
         private Tap(Http2FrameListener grpc, Http2Connection streams) {
             super(grpc);
             this.streams = streams;
             this.key = streams.newKey();
+        }
+
+        @Override
+        public void onSettingsAckRead(ChannelHandlerContext context) throws Http2Exception {
+            super.onSettingsAckRead(context);
+            afterSettingsAck.run();
         }
 
         @Override

@@ -64,6 +64,8 @@ public final class RequestGuard {
     private final NetworkThread network;
     private final Inflation inflation;
     private final AtomicLong bytesAhead = new AtomicLong();
+    private final AtomicLong announcedBytes = new AtomicLong();
+    private final long maxUnfinishedBytes;
 
     /** Add the server's interceptors first. A later one would run before the guard, on the socket's loop. */
     public RequestGuard(NettyServerBuilder server, NetworkThread network, Clock clock, long maxUnfinishedBytes) {
@@ -71,6 +73,7 @@ public final class RequestGuard {
                 .intercept(new Entrance());
         this.network = network;
         this.inflation = new Inflation(clock);
+        this.maxUnfinishedBytes = maxUnfinishedBytes;
     }
 
     /** Adds a service to the server. The service's own interceptors see its requests; those of the server see wrappers. */
@@ -137,21 +140,21 @@ public final class RequestGuard {
             UnfinishedRequests.Upload upload = UnfinishedRequests.upload();
             stream.ifPresent(
                     open -> upload.whenEvicted(refusal -> open.end(statusOf(refusal, call.getMethodDescriptor()))));
+            boolean single = call.getMethodDescriptor().getType().clientSendsOneMessage();
             Optional<IoLoop> io = network.currentIoLoop();
             if (io.isEmpty()) {
-                stream.ifPresent(open -> open.watch(upload));
+                stream.ifPresent(open -> UploadQueue.watch(open, single, upload, announcedBytes, maxUnfinishedBytes));
                 return next.startCall(call, headers);
             }
             network.onCall(
                     call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
                     call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                     CallLoad.of(call.getMethodDescriptor()));
-            boolean single = call.getMethodDescriptor().getType().clientSendsOneMessage();
             // A backlog counts in the queue, so that it stays in the kernel while the deciding loop is busy. Otherwise
             // that loop's pause would push well-behaved clients over the limit of unfinished requests.
             ReadAhead requests = new ReadAhead(
                     upload, bytesAhead, single, call::request, bytes -> io.get().toDeciding(bytes, () -> {}));
-            stream.ifPresent(open -> open.watch(requests));
+            stream.ifPresent(open -> UploadQueue.watch(open, single, requests, announcedBytes, maxUnfinishedBytes));
             return new HandedCall<>(
                             io.get(),
                             call,
