@@ -109,6 +109,24 @@ class ErasureTest {
         assertEquals(List.of(), filesWith(away, "secret"));
     }
 
+    @ParameterizedTest(name = "one replica follows {0} ms later")
+    @ValueSource(ints = {0, 300, 1_000, 3_000})
+    @DisplayName("erases a value that is trimmed before it is packed, although nobody writes any more")
+    void erasureOfTrimmedValue(int lateMillis) {
+        CompactedTopic topic = new CompactedTopic(cluster, ERASING);
+        topic.put("key", "secret");
+        topic.put("key", "public");
+        VirtualNode late = topic.follower();
+        cluster.network().isolate(late.id());
+        cluster.trim(CompactedTopic.TABLE, topic.nextOffset()).value();
+        cluster.run(lateMillis);
+        cluster.network().heal(late.id());
+
+        cluster.run(LAG_MILLIS);
+
+        cluster.all().forEach(node -> assertEquals(List.of(), filesWith(node, "secret"), "on " + node.id()));
+    }
+
     @Test
     @DisplayName("erases a value from a recycled segment at the first append after the lag was set")
     void erasureFromRecycledSegment() {

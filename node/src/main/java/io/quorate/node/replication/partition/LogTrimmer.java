@@ -53,7 +53,7 @@ final class LogTrimmer {
 
     private boolean busy;
 
-    /** A packed segment cannot be deleted while the log ends at this index; 0 if none waits. */
+    /** A segment cannot be deleted while the log ends at this index; 0 if none waits. */
     private long stuckIndex;
 
     /** When the leader last looked for old records within a pack. */
@@ -233,7 +233,7 @@ final class LogTrimmer {
         if (busy || !replica.isRunning() || replica.isBeingReplaced()) {
             return;
         }
-        long keepFromIndex = Math.max(partition.machine().keepFromIndex(), firstUnpackedIndex());
+        long keepFromIndex = Math.max(partition.machine().keepFromIndex(), firstNeededIndex());
         if (keepFromIndex <= replica.store().firstIndex()) {
             stuckIndex = 0;
             return;
@@ -251,9 +251,19 @@ final class LogTrimmer {
                 loop.execute(this::step);
             } else {
                 replica.upkeep().takeSnapshotOfNoRecords();
-                coverPackedSegment();
+                coverFirstSegment();
             }
         });
+    }
+
+    /** A trim names the end of a leader's segment. A value that must be erased cannot wait for the next trim. */
+    private long firstNeededIndex() {
+        Replica replica = partition.replica();
+        long firstUntrimmed = erases
+                ? Retention.keepFromIndex(
+                        replica.store().segments(), replica.appliedIndex(), replicatedIndex(), replica.lowWatermark())
+                : 0;
+        return Math.max(firstUntrimmed, firstUnpackedIndex());
     }
 
     /** The first index that the base does not stand in for; 0 without a base. */
@@ -271,11 +281,11 @@ final class LogTrimmer {
     }
 
     /** A segment is deleted once two snapshots cover it. The end of the next segment may be a day away. */
-    private void coverPackedSegment() {
+    private void coverFirstSegment() {
         Replica replica = partition.replica();
         if (replica.isRunning()
                 && !replica.isBeingReplaced()
-                && firstUnpackedIndex() > replica.store().firstIndex()) {
+                && firstNeededIndex() > replica.store().firstIndex()) {
             boolean isCovered =
                     replica.upkeep().cover(replica.store().segments().get(0).lastIndex(), 2);
             stuckIndex = isCovered ? 0 : replica.appliedIndex();
