@@ -2,7 +2,9 @@
 package io.quorate.node.cluster.recovery;
 
 import io.quorate.internal.v1.SurveyedLog;
+import io.quorate.internal.v1.SurveyedLogOrBuilder;
 import io.quorate.internal.v1.SurveyedPartition;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
@@ -15,8 +17,7 @@ import java.util.Set;
 /** The logs that the survivors have of one group, and what follows from them. */
 final class Copies {
     /** Raft's order of logs. Among equals, an intact one wins, and then one that is in use. */
-    static final Comparator<Copy> NEWER = Comparator.comparingLong(
-                    (Copy copy) -> copy.log().getLastTerm())
+    static final Comparator<Copy> NEWER = Comparator.comparingLong((Copy copy) -> lastTermOf(copy.log()))
             .thenComparingLong(copy -> copy.log().getLastIndex())
             .thenComparing(Copy::isIntact)
             .thenComparing(copy -> copy.log().getSetAsideNumber() == 0);
@@ -41,6 +42,12 @@ final class Copies {
     private Copies(List<Copy> all, List<Integer> founders) {
         this.all = all.stream().filter(copy -> !copy.log().getUnusable()).toList();
         this.founders = founders;
+    }
+
+    /** A node that has lost its journal gives each empty log one entry from after a break. That log is not the newest. */
+    static long lastTermOf(SurveyedLogOrBuilder log) {
+        boolean isEmpty = log.getLastIndex() == 1 && log.getNextOffset() == 0;
+        return isEmpty && Breaks.lieBetween(0, log.getLastTerm()) ? 0 : log.getLastTerm();
     }
 
     /** Leaves out the logs in set-aside if those in use are complete. */

@@ -142,8 +142,8 @@ final class Survey {
                 return Optional.empty();
             }
             SurveyedLog.Builder log = intactPart(store, Optional.empty());
-            boolean isNewer = log.getLastTerm() > best.getLastTerm()
-                    || log.getLastTerm() == best.getLastTerm() && log.getLastIndex() > best.getLastIndex();
+            long termsAhead = Copies.lastTermOf(log) - Copies.lastTermOf(best);
+            boolean isNewer = termsAhead > 0 || (termsAhead == 0 && log.getLastIndex() > best.getLastIndex());
             if (!isNewer
                     || DamagedEntries.find(store).isPresent()
                     || base.verified().damagedOffset().isPresent()) {

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.recovery;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.internal.v1.SurveyedLog;
+import io.quorate.node.api.Breaks;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
@@ -34,6 +35,20 @@ class CopiesTest {
     @DisplayName("do not vouch for the records of a replaced leader by a commit that came after its term")
     void replacedLeader() {
         assertEquals(1, vouched(copy(1, 3, 3, 9, 1), copy(2, 4, 2, 5, 5)));
+    }
+
+    @Test
+    @DisplayName("go on from one with records, and not from the empty log of a learner that has lost its journal")
+    void markedEmptyLog() {
+        Copies.Copy voter = copy(1, 4, 4, 57, 43);
+        SurveyedLog marked = SurveyedLog.newBuilder()
+                .setLastTerm(Breaks.after(4, 0))
+                .setLastIndex(1)
+                .build();
+
+        Copies copies = Copies.of(List.of(voter, new Copies.Copy(new NodeId(4), marked, false)), List.of(1, 2, 3));
+
+        assertEquals(voter, copies.best().orElseThrow());
     }
 
     @Test
