@@ -17,6 +17,7 @@ import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import java.io.IOException;
@@ -300,6 +301,33 @@ class ExtentDamageTest {
         long skipped = left.get(left.size() - 1).nextOffset() - 4L * records;
         assertTrue(skipped >= 0 && skipped <= 1_000_000, skipped + " offsets are skipped");
         log.assertIntactAfterRestart(left);
+    }
+
+    @ParameterizedTest(name = "entry {0} is lost")
+    @ValueSource(ints = {2, 3, 4})
+    @DisplayName("knows the term of an entry that has lost its header, because each term begins with an empty entry")
+    void termOfLostEntry(int lost) throws IOException {
+        try (RandomLog log = withJournal(new SimulatedDisk(0))) {
+            log.store().putHardState(new HardState(2, Optional.empty()));
+            for (int index = 1; index <= 5; index++) {
+                EntryId id = new EntryId(index < 3 ? 1 : 2, index);
+                long offset = index <= 3 ? index - 1 : index - 2;
+                log.entries.add(
+                        index == 3
+                                ? new LogEntry(id, EntryType.NO_OP, offset, 0, index, Payload.EMPTY)
+                                : new LogEntry(id, EntryType.RECORDS, offset, 1, index, Payload.utf8("x")));
+            }
+            log.store().append(log.entries);
+            log.store().force();
+            log.close();
+            Frame frame = log.frames().get(lost - 1);
+            log.overwrite(frame.file(), frame.from(), frame.to(), GARBAGE);
+            log.open();
+
+            assertEquals(
+                    log.entries.stream().map(LogEntry::id).toList(),
+                    giveUp(log).stream().map(LogEntry::id).toList());
+        }
     }
 
     @Test

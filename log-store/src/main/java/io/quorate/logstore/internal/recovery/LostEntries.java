@@ -180,8 +180,9 @@ public final class LostEntries {
                 return at;
             }
             if (next.index() > last.index()) {
-                // The first entry of a log has no term before it.
-                long term = last.term() == 0 ? next.term() : last.term();
+                // Only an empty entry begins a term, and the first entry of a log has no term before it.
+                boolean mayBeginTerm = next.typeCode() == EntryType.NO_OP.code() && last.term() > 0;
+                long term = mayBeginTerm ? last.term() : next.term();
                 guessUpTo(new EntryId(term, next.index() - 1), next.baseOffset());
                 if (next.index() <= damage.lastIndex()) {
                     add(current());
