@@ -128,7 +128,7 @@ class ErasureTest {
     }
 
     @Test
-    @DisplayName("erases a value from a recycled segment at the first append after the lag was set")
+    @DisplayName("erases a value from a recycled segment if the lag is set after the last append")
     void erasureFromRecycledSegment() {
         for (VirtualNode node : cluster.all()) {
             node.kill();
@@ -147,8 +147,6 @@ class ErasureTest {
 
         cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.MAX_COMPACTION_LAG_MS, (long) LAG_MILLIS), 0)
                 .value();
-        cluster.run(1_000);
-        topic.put("other", "x");
         cluster.run(LAG_MILLIS);
 
         cluster.all().forEach(node -> assertEquals(List.of(), filesWith(node, "secret"), "on " + node.id()));

@@ -115,7 +115,7 @@ public final class Recycler {
         return Optional.of(collector);
     }
 
-    /** Allows or forbids new spares. Any thread. */
+    /** Allows or forbids new spares, and the use of those that wait. Any thread. */
     public void setAllowed(boolean isAllowed) {
         allowed = isAllowed;
     }
@@ -247,6 +247,10 @@ public final class Recycler {
      * Hands over a spare under its temporary name. The new segment needs the sector checksums of the spare's origin.
      */
     public Optional<Spare> take() {
+        return allowed ? takeAny() : Optional.empty();
+    }
+
+    private Optional<Spare> takeAny() {
         synchronized (background.gate()) {
             Optional<Spare> taken = Optional.ofNullable(spares.poll());
             hasSpare = !spares.isEmpty() || !underWay.isEmpty();
@@ -261,7 +265,7 @@ public final class Recycler {
 
     /** Deletes the spares to free disk space. */
     public void giveUp() {
-        for (Optional<Spare> spare = take(); spare.isPresent(); spare = take()) {
+        for (Optional<Spare> spare = takeAny(); spare.isPresent(); spare = takeAny()) {
             close(spare.get().file());
             discard(spare.get().path());
         }

@@ -61,6 +61,12 @@ final class LogTrimmer {
 
     private boolean erases;
 
+    /** A segment that begins after this index is no recycled file; 0 if that is not looked up yet. */
+    private long recycledIndex;
+
+    /** An earlier one cannot be sealed while the log ends at this index; 0 if it does not wait. */
+    private long unsealedIndex;
+
     LogTrimmer(
             NodeId self,
             GuardedLoop loop,
@@ -85,6 +91,7 @@ final class LogTrimmer {
     /** Sets whether deleted segments must leave no copy on the disk. */
     void setErasing(boolean erases) {
         this.erases = erases;
+        recycledIndex = 0;
     }
 
     /** A snapshot may have taken the place of entries of which the journal still has copies. */
@@ -96,12 +103,14 @@ final class LogTrimmer {
 
     /** See {@link PartitionReplica#awaitsEntryAfter}. */
     long stuckIndex() {
-        return stuckIndex == partition.replica().core().lastIndex() ? stuckIndex : 0;
+        long lastIndex = partition.replica().core().lastIndex();
+        return stuckIndex == lastIndex || unsealedIndex == lastIndex ? lastIndex : 0;
     }
 
     /** Call at intervals while the replica runs. */
     void housekeep() {
         sealOldSegment();
+        sealRecycledSegment();
         if (partition.replica().isReadyLeader()) {
             applyRetention();
         }
@@ -118,6 +127,26 @@ final class LogTrimmer {
             if (retention.seals(
                     active, replica.upkeep().recordsSinceMillis(active), replica.keepFromOffset(), time.millis())) {
                 replica.upkeep().sealSegment();
+            }
+        }
+    }
+
+    /** A recycled file has deleted records behind its entries. Without a record of its own, nothing else would seal it. */
+    private void sealRecycledSegment() {
+        Replica replica = partition.replica();
+        unsealedIndex = 0;
+        if (erases && replica.isRunning() && !replica.isBeingReplaced()) {
+            List<SegmentInfo> segments = replica.store().segments();
+            SegmentInfo active = segments.get(segments.size() - 1);
+            recycledIndex = recycledIndex == 0 ? replica.core().lastIndex() + 1 : recycledIndex;
+            if (replica.keepFromOffset() > 0
+                    && active.baseIndex() <= recycledIndex
+                    && active.nextOffset() == active.baseOffset()) {
+                if (active.lastIndex() < active.baseIndex()) {
+                    unsealedIndex = active.lastIndex();
+                } else {
+                    replica.upkeep().sealSegment();
+                }
             }
         }
     }
