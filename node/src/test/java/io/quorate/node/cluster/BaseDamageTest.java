@@ -14,6 +14,8 @@ import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
@@ -26,12 +28,14 @@ import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.compaction.BaseFiles;
 import io.quorate.node.replication.disk.SetAsideWarning;
 import io.quorate.node.replication.repair.ScrubSettings;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.EntryId;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -368,6 +372,58 @@ class BaseDamageTest {
         table.put("k1", "after");
         table.awaitCompacted();
         table.assertEqualTables();
+    }
+
+    @Test
+    @DisplayName("that is ahead of its log keeps its replica from campaigning, until the log has caught up")
+    void noCampaignAheadOfLog() {
+        compact(3);
+        VirtualNode behind = table.follower();
+        behind.kill();
+        overwrite();
+        plantLeadersBase(behind.disk());
+        cluster.network()
+                .drop((from, message) ->
+                        message instanceof PeerMessage.ForGroup raft && raft.groupId() == table.groupId);
+        behind.start();
+
+        assertStaysFollower(behind);
+
+        cluster.network().drop((from, message) -> false);
+        assertAllHave(rows);
+    }
+
+    @Test
+    @DisplayName("that is damaged on the preferred leader leaves the lead with another replica, until it is repaired")
+    void damagedPreferredLeader() {
+        compact(3);
+        VirtualNode preferred = table.replicas().get(0);
+        Path manifest = manifestFile();
+        preferred.kill();
+        cluster.run(5_000);
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.BasePiece);
+        rot(List.of(preferred), manifest, 100);
+        preferred.start();
+
+        assertStaysFollower(preferred);
+
+        cluster.network().drop((from, message) -> false);
+        table.await("the preferred leader", () -> roleOf(preferred) == ReplicaRole.LEADER);
+        assertAllHave(rows);
+    }
+
+    private ReplicaRole roleOf(VirtualNode node) {
+        return Optional.ofNullable(node.sources())
+                .flatMap(sources -> sources.replicas().reports().view(table.groupId))
+                .map(ClusterView.GroupView::role)
+                .orElse(ReplicaRole.FOLLOWER);
+    }
+
+    private void assertStaysFollower(VirtualNode node) {
+        for (int millis = 0; millis < 20_000; millis += 50) {
+            cluster.run(50);
+            assertEquals(ReplicaRole.FOLLOWER, roleOf(node), "after " + millis + " ms");
+        }
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.RaftCore;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
@@ -392,8 +393,9 @@ final class BaseCopy {
         if (!local.isInUse() || !(isOwn || isAcceptable())) {
             fail("it is not wanted any more");
         } else if (isOwn
-                || aheadTerm > 0
+                || (aheadTerm > 0 && replica.core().role() == RaftCore.Role.FOLLOWER)
                 || replica.appliedIndex() >= target.lastEntry().index()) {
+            replica.expect(target);
             local.install(target, () -> end(true), this::fail);
         } else if (members.nowNanos() - sinceNanos < members.electionNanos()) {
             later(members.electionNanos() / LOOKS_PER_ELECTION_TIMEOUT, () -> install(sinceNanos));

@@ -97,6 +97,10 @@ public final class BaseKeeper {
         return settings.isPresent() || replica.base().floor() > 0;
     }
 
+    public boolean hasAllRecords(NodeId member) {
+        return !isNeeded() || members.mayHaveAllRecords(member);
+    }
+
     /** {@code then} runs when no task changes the base any more. */
     public void stop(Runnable then) {
         loss.refuseWaiting("the replica has stopped");

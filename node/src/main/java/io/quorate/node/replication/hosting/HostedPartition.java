@@ -148,6 +148,11 @@ final class HostedPartition implements HostedReplica {
     }
 
     @Override
+    public boolean hasAllRecords(NodeId member) {
+        return keeper == null || keeper.hasAllRecords(member);
+    }
+
+    @Override
     public void stop(Refusal toReaders, Runnable onClosed) {
         if (keeper == null) {
             partition.stop(toReaders, onClosed);

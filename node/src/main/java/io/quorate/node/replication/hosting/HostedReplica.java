@@ -62,6 +62,11 @@ public interface HostedReplica {
         return Optional.empty();
     }
 
+    /** Only on a leader. False unless the member has reported that its base, if it needs one, is whole. */
+    default boolean hasAllRecords(NodeId member) {
+        return true;
+    }
+
     /** Handles a peer's message. Returns false if it was dropped as damaged. */
     boolean step(NodeId from, Message message);
 

@@ -63,8 +63,13 @@ public final class LeaderBalancer {
      * A group's member on this node.
      *
      * @param preferred the node of the group's preferred leader; empty if there is no preference
+     * @param hasAllRecords see {@link HostedReplica#hasAllRecords}
      */
-    record Member(Replica replica, Optional<NodeId> preferred) {
+    record Member(Replica replica, Optional<NodeId> preferred, Predicate<NodeId> hasAllRecords) {
+        Member(Replica replica, Optional<NodeId> preferred) {
+            this(replica, preferred, member -> true);
+        }
+
         boolean leads() {
             return replica.isRunning()
                     && replica.core().role() == RaftCore.Role.LEADER
@@ -325,6 +330,7 @@ public final class LeaderBalancer {
         RaftCore core = member.replica().core();
         return follower(member, member.preferred().get())
                 .filter(follower -> isPresent(follower) && follower.matchIndex() >= core.commitIndex())
+                .filter(follower -> member.hasAllRecords().test(follower.follower()))
                 .isPresent();
     }
 

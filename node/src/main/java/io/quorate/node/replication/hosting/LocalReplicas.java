@@ -514,8 +514,8 @@ public final class LocalReplicas {
         List<LeaderBalancer.Member> members = new ArrayList<>(slots.size());
         for (ReplicaSlot slot : slots.values()) {
             slot.replica()
-                    .ifPresent(partition -> members.add(
-                            new LeaderBalancer.Member(partition.replica(), Optional.of(slot.wanted.preferred()))));
+                    .ifPresent(partition -> members.add(new LeaderBalancer.Member(
+                            partition.replica(), Optional.of(slot.wanted.preferred()), partition::hasAllRecords)));
         }
         return members;
     }

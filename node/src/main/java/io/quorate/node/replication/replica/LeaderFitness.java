@@ -10,10 +10,11 @@ import io.quorate.raft.log.NodeId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Keeps a replica from leading while another replica would do better. There are three cases:
+ * Keeps a replica from leading while another replica would do better. There are four cases:
  *
  * <ul>
  *   <li><b>The disk hangs.</b> The replica does not campaign. It gives up the leadership once the others form a
@@ -24,6 +25,8 @@ import java.util.function.Predicate;
  *       old, and it campaigns after all: a leader that refuses appends still serves reads and trims.
  *   <li><b>Its entries do not arrive.</b> {@link LeaderReach} has given up the leadership. The replica lets the others
  *       campaign first, in the same way.
+ *   <li><b>Its log is behind its base.</b> The replica does not campaign. After a restore it could win, and would give
+ *       the offsets of that base to other records.
  * </ul>
  *
  * <p>A leader hands over if a follower with a fit disk has all entries and no entry waits for this disk. That costs the
@@ -38,13 +41,19 @@ final class LeaderFitness {
     private final boolean storesRecords;
     private final int electionTimeoutTicks;
     private final LeaderReach reach;
+    private final LongSupplier packedIndex;
     private int leaderlessTicks;
     private boolean wasFit;
     /** The last term in which this member began to give up. It tries one hand-over per term. */
     private long triedIn;
 
-    /** @param storesRecords false for the registry, which may use the reserved space of a full disk */
-    LeaderFitness(DiskWatch disk, RaftCore core, boolean storesRecords, int electionTimeoutTicks) {
+    /**
+     * @param storesRecords false for the registry, which may use the reserved space of a full disk
+     * @param packedIndex the last entry whose records are in the replica's base
+     */
+    LeaderFitness(
+            DiskWatch disk, RaftCore core, boolean storesRecords, int electionTimeoutTicks, LongSupplier packedIndex) {
+        this.packedIndex = packedIndex;
         this.disk = disk;
         this.core = core;
         this.storesRecords = storesRecords;
@@ -61,7 +70,8 @@ final class LeaderFitness {
     void tick() {
         boolean full = storesRecords && disk.space().isFull();
         reach.tick();
-        wasFit = !disk.isStalled() && !full && !reach.letsOthersLead();
+        boolean isBehindBase = core.lastIndex() < packedIndex.getAsLong();
+        wasFit = !disk.isStalled() && !full && !reach.letsOthersLead() && !isBehindBase;
         // An idle replica gets no ticks, but an unfit one needs them to pass on the leadership.
         core.permitQuiescence(wasFit);
         if (disk.isStalled()) {
@@ -72,13 +82,13 @@ final class LeaderFitness {
             }
         } else if (full || reach.letsOthersLead()) {
             leaderlessTicks = core.leader().isPresent() ? 0 : leaderlessTicks + 1;
-            core.holdBack(leaderlessTicks < PATIENCE * electionTimeoutTicks);
+            core.holdBack(isBehindBase || leaderlessTicks < PATIENCE * electionTimeoutTicks);
             if (full && othersCanTakeOver(this::hasRoomAndCommitted)) {
                 giveUp(FollowerCause.DISK_FULL, "the disk is full, and others have room");
             }
         } else {
             leaderlessTicks = 0;
-            core.holdBack(false);
+            core.holdBack(isBehindBase);
         }
     }
 
