@@ -393,7 +393,7 @@ final class BaseCopy {
         if (!local.isInUse() || !(isOwn || isAcceptable())) {
             fail("it is not wanted any more");
         } else if (isOwn
-                || (aheadTerm > 0 && replica.core().role() == RaftCore.Role.FOLLOWER)
+                || (aheadTerm > 0 && !mayLeadSoon())
                 || replica.appliedIndex() >= target.lastEntry().index()) {
             replica.expect(target);
             local.install(target, () -> end(true), this::fail);
@@ -402,6 +402,11 @@ final class BaseCopy {
         } else {
             fail("entry " + target.lastEntry() + " is not applied yet");
         }
+    }
+
+    /** The core of a quarantined replica only remembers its last role. */
+    private boolean mayLeadSoon() {
+        return replica.isRunning() && replica.core().role() != RaftCore.Role.FOLLOWER;
     }
 
     /** Ends the copy soon. Call it when the files are not {@linkplain LocalBase#isInUse in use} any more. */
