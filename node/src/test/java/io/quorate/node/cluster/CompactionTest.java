@@ -352,6 +352,28 @@ class CompactionTest {
     }
 
     @Test
+    @DisplayName(
+            "takes appends while a step waits for a slow disk, and the step then leaves the disk a third of that time")
+    void slowStep() {
+        CompactedTopic topic = new CompactedTopic(cluster, EAGER);
+        topic.overwrite(200, 1);
+        VirtualNode leader = topic.leader();
+        cluster.await("a step", () -> leader.disk().list(topic.baseDirectory()).stream()
+                .anyMatch(file -> file.endsWith(".tmp")));
+        leader.holdBackground(leader.backgroundTasks());
+        long floor = topic.base(leader).floor();
+
+        topic.overwrite(20, 10);
+        cluster.run(6_000);
+        leader.releaseBackground();
+        cluster.run(1_500);
+
+        assertEquals(floor, topic.base(leader).floor());
+        topic.awaitCompacted();
+        topic.assertEqualTables();
+    }
+
+    @Test
     @DisplayName("leaves no file of its base when it is deleted during a step")
     void deleted() {
         CompactedTopic topic = new CompactedTopic(cluster, EAGER);
