@@ -84,6 +84,8 @@ final class NodeObserver implements ReplicaObserver {
 
     @Override
     public void onQuarantined(long groupId, NodeId member, Damage damage) {
+        // A replica that starts with damage may take a base before it is opened.
+        members.put(groupId, member);
         world.trace().fold("quarantined " + id + damage);
         note("g" + groupId + " is quarantined: " + damage);
         world.sightings().met(RareState.REPLICA_QUARANTINED);
