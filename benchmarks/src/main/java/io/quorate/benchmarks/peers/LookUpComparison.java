@@ -44,7 +44,7 @@ public final class LookUpComparison {
             System.err.println("usage: LookUpComparison LAUNCHER DIR [LOOK_UPS]");
             System.exit(2);
         }
-        int lookUps = arguments.length > 2 ? Math.max(1, Integer.parseInt(arguments[2])) : 2_000;
+        int lookUps = arguments.length > 2 ? Math.max(1, Integer.parseInt(arguments[2])) : 200;
         QuorateContender quorate =
                 new QuorateContender(Path.of(arguments[0]).toAbsolutePath(), Contender.FIRST_BASE_PORT);
         Comparison.killNodesOnExit();
