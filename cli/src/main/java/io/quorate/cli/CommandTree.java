@@ -16,7 +16,6 @@ import io.quorate.cli.cluster.HealthVerb;
 import io.quorate.cli.completion.CompletionVerb;
 import io.quorate.cli.completion.NamesVerb;
 import io.quorate.cli.context.ContextVerb;
-import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.deadletter.DeadLettersVerb;
 import io.quorate.cli.dev.DevVerb;
 import io.quorate.cli.events.EventsVerb;
@@ -186,8 +185,7 @@ final class CommandTree {
             }
         }
         try {
-            int exitCode =
-                    root.execute(arguments.stream().map(CommandTree::escaped).toArray(String[]::new));
+            int exitCode = root.execute(ArgumentFiles.escaped(root, arguments));
             terminal.printHelp(usage.toString());
             terminal.flush();
             return exitCode;
@@ -196,11 +194,6 @@ final class CommandTree {
         } catch (UncheckedIOException e) {
             return print("IO", CliException.describe(requireNonNull(e.getCause())), "", ExitCode.FAILED);
         }
-    }
-
-    /** Keeps picocli from taking the name of an internal topic for a file of arguments. */
-    private static String escaped(String argument) {
-        return PartitionTarget.isInternal(argument) ? "@" + argument : argument;
     }
 
     /** Whether an argument has bytes that are invalid in the encoding of the locale: Java replaces them by U+FFFD. */

@@ -18,6 +18,3 @@ export function quote(word) {
     Array.from(new TextEncoder().encode(char), byte => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
   return `$'${word.replace(/[^ -&(-[\]-~]/gu, escape)}'`;
 }
-
-/** Quotes one argument of `quorate`, which reads `@name` as a file of arguments and `@@name` as `@name`. @param {string} word */
-export const argument = word => quote(word.startsWith('@') ? `@${word}` : word);
