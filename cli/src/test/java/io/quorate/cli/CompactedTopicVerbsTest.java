@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.Pause;
 import io.quorate.node.server.QuorateServer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -16,6 +18,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("An operator of a topic with the policy compact")
 @Timeout(300)
@@ -35,10 +40,14 @@ class CompactedTopicVerbsTest {
         server.close();
     }
 
-    private static Ran run(String input, String command) {
-        Ran ran = new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", server.clientAddress()))
+    private static Ran attempt(String input, String command) {
+        return new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", server.clientAddress()))
                 .withInput(input)
                 .run((command + " --timeout 60s").split(" ", -1));
+    }
+
+    private static Ran run(String input, String command) {
+        Ran ran = attempt(input, command);
         assertEquals(0, ran.exitCode(), ran::toString);
         return ran;
     }
@@ -87,5 +96,50 @@ class CompactedTopicVerbsTest {
         assertSays("topic describe table --compaction", "keeps the records without a key: 1; give each record a key");
         assertSays("topic describe table -o json", "\"compaction\":\\{\"on\":true,.*\"keylessRecords\":1,");
         assertSays("explain table", "(?s)it is compacted: \\d+ bytes are live.*the last sweep finished at 20");
+    }
+
+    @ParameterizedTest(name = "trimmed to {0}")
+    @ValueSource(ints = {0, 1})
+    @DisplayName("is stopped each time that a group has missed a deletion, until a command of the hint has run")
+    void deletesMissed(int start) {
+        String name = "missed" + start;
+        String read = "read " + name + " -k : -g " + name;
+        run("", "topic create " + name + " --compact --set max.compaction.lag.ms=1 --set delete.retention.ms=0");
+        run("a:1\nb:1\n", "append " + name + " -k :");
+        run("", read);
+        run("", "append " + name + " --tombstone a");
+        run("c:1\n", "append " + name + " -k :");
+        awaitSays("read " + name + " -k : --null-value -", "^b:1\nc:1\n$");
+        run("", "topic trim " + name + "@" + start);
+        String cure = (start == 0 ? "group reset --to start " : "group delete-offsets ") + name + " " + name;
+
+        for (int time = 0; time < 2; time++) {
+            Ran refused = attempt("", read);
+            assertEquals(List.of(ExitCode.PRECONDITION, ""), List.of(refused.exitCode(), refused.out()), refused::err);
+            assertTrue(refused.err().startsWith("error[DELETES_MISSED]: read of " + name + "/0"), refused::err);
+            assertTrue(refused.err().contains(cure), refused::err);
+        }
+        run("", cure);
+        assertEquals("b:1\nc:1\n", run("", read).out());
+    }
+
+    @ParameterizedTest(name = "{1}, then {2}")
+    @CsvSource(delimiter = '|', textBlock = """
+            ends   | --retention 20s | --set cleanup.policy=compact --set compaction=on | retention.ms deletes nothing.*compact,delete
+            age    | --compact       | --retention 5s                | retention.ms deletes nothing.*compact,delete
+            size   | --compact       | --retention-bytes 1GiB        | retention.bytes deletes nothing.*compact,delete
+            policy | --retention 20s | --set compaction=on           | does nothing while cleanup.policy lacks compact
+            soon   | --compact       | --set max.compaction.lag.ms=7 | replaced ones of any age, with a deadline of 7ms
+            lags   | --compact --set max.compaction.lag.ms=1h | --set min.compaction.lag.ms=2h | erases no value within 1h
+            """)
+    @DisplayName("is warned of a change that does not do what it seems to:")
+    void warned(String name, String created, String change, String warning) {
+        run("", "topic create " + name + " " + created);
+
+        String said = run("", "topic alter " + name + " " + change).err();
+
+        assertTrue(Pattern.compile("(?m)^warning: .*" + warning).matcher(said).find(), said);
+        assertEquals(
+                "", run("", "topic alter " + name + " --max-batch-bytes 64KiB").err());
     }
 }

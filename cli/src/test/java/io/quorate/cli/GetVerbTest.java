@@ -13,6 +13,8 @@ import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.node.server.QuorateServer;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +40,7 @@ class GetVerbTest {
         server = OneNode.start(directory);
         run("topic create prices --compact --partitions 3");
         run("topic create plain");
+        run("topic create off --retention 1d --set cleanup.policy=compact,delete");
         cli().withInput("tea:1\nhex:2\ntea:3\n").run("append", "prices", "-k", ":");
         try (QuorateClient client = QuorateClient.connect("quorate://" + server.clientAddress());
                 Producer producer = client.producer("prices", ProducerConfig.DEFAULT)) {
@@ -81,7 +84,8 @@ class GetVerbTest {
         "get prices hex:00ff, 4, --key-format hex",
         "get prices/3 tea, 4, UNKNOWN_PARTITION",
         "get prices 0g --key-format hex, 2, is not hex",
-        "get plain tea, 2, quorate read plain --key KEY --last 1"
+        "get plain tea, 2, quorate read plain --key KEY --last 1",
+        "get off tea, 2, quorate topic alter off --set compaction=on compacts it"
     })
     @DisplayName("prints nothing, and says why:")
     void refuses(String command, int exitCode, String why) {
@@ -109,5 +113,35 @@ class GetVerbTest {
         assertEquals(0, cli().withInput("lock:mine\n").run(append).exitCode());
         assertEquals(5, cli().withInput("lock:yours\n").run(append).exitCode());
         assertEquals("mine\n", run("get prices lock").out());
+    }
+
+    @Test
+    @DisplayName("takes a key with @ as text, as append and read do, even if it names a file")
+    void atSign() throws IOException {
+        String key = "@" + Files.writeString(directory.resolve("ann"), "bob\n");
+        run("topic create users --compact");
+        cli().withInput("bob=1\n" + key + "=2\n@@x=3\n").run("append", "users", "-k", "=");
+
+        assertEquals("2\n", cli().run("get", "users", key).out());
+        assertEquals("2\n", cli().run("get", "users", "--", key).out());
+        assertEquals("3\n", run("get users @@x").out());
+        assertEquals("2\n", cli().run("read", "users", "--key", key).out());
+        assertTrue(cli().run("group", "describe", key).err().contains(key));
+        assertEquals(0, cli().run("append", "users", "--tombstone", key).exitCode());
+        assertEquals("1\n", run("get users bob").out());
+        assertEquals(4, cli().run("get", "users", key).exitCode());
+    }
+
+    @Test
+    @DisplayName("takes a file of arguments in the place of a verb or an option")
+    void fileOfArguments() throws IOException {
+        String verb = "@" + Files.writeString(directory.resolve("verb"), "get prices\n");
+        String options = "@" + Files.writeString(directory.resolve("options"), "--key-format hex\n");
+        String lines = "@" + Files.writeString(directory.resolve("lines"), "--only-lines 2-\n");
+
+        assertEquals("3\n", cli().run(verb, "tea").out());
+        assertEquals("binary\n", cli().run("get", "prices", "00ff", options).out());
+        cli().withInput("one\ntwo\n").run("append", "plain", lines);
+        assertEquals("two\n", run("read plain").out());
     }
 }

@@ -43,6 +43,7 @@ import io.quorate.node.replication.keys.LatestValues;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.node.text.ShellWords;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
@@ -215,7 +216,21 @@ final class RequestRouter implements NodeApi {
         return guarded(() -> findTopic(name)
                 .flatMap(topic -> topic.settings().isCompacted()
                         ? new Result.Ok<>(topic)
-                        : new Result.Refused<>(PartitionRefusals.notCompacted(name))));
+                        : new Result.Refused<>(notCompacted(name, topic.settings()))));
+    }
+
+    /** A policy that has {@code compact} must stay as it is, since it may have a retention too. */
+    private static Refusal notCompacted(String topic, TopicSettings settings) {
+        if (!settings.asksForCompaction()) {
+            return PartitionRefusals.notCompacted(topic);
+        }
+        return Refusal.of(
+                        Reason.INVALID_ARGUMENT,
+                        "topic \"" + topic + "\" has compaction off, so it has no index of its keys; quorate read "
+                                + ShellWords.name(topic, "--key KEY --last 1") + " searches it; quorate topic alter "
+                                + ShellWords.name(topic, "--set compaction=on")
+                                + " compacts it, which deletes all but the last record of each key")
+                .with("field", "topic");
     }
 
     @Override

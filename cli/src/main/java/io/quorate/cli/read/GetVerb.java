@@ -143,7 +143,8 @@ public final class GetVerb extends ClientVerb {
         if (where.partition().isEmpty()) {
             hints.add(
                     latest.earlierPartitions().isEmpty()
-                            ? "if the key's writer has chosen the partition in another way, name it with --partition"
+                            ? "if the key's writer has chosen the partition in another way, name it with --partition;"
+                                    + " kcat and librdkafka do so unless they have partitioner=murmur2_random"
                             : "the topic has grown; for a value from before that, try "
                                     + latest.earlierPartitions().stream()
                                             .map(earlier -> "--partition " + earlier)

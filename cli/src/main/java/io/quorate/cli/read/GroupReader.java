@@ -2,11 +2,11 @@
 package io.quorate.cli.read;
 
 import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
-import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>It commits five times a second, and at the end. After a failed write up to 500 lines come again; after SIGKILL,
  * all since the last commit. Records that were trimmed or lost, or cannot be decoded, are named on standard error and
- * skipped.
+ * skipped. Missed deletions end the read, because the output would be a wrong table.
  */
 final class GroupReader {
     private static final Duration POLL = Duration.ofMillis(100);
@@ -76,6 +76,8 @@ final class GroupReader {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> onSignal(member), "quorate-leave"));
         try {
             printAll(client, member, group);
+        } catch (QuorateException e) {
+            throw e.kind() == QuorateException.Kind.DELETES_MISSED ? deletesMissed(e, group, topic) : e;
         } finally {
             printingEnded.countDown();
             leave(member);
@@ -85,7 +87,7 @@ final class GroupReader {
     private void printAll(QuorateClient client, GroupConsumer member, String group) {
         long lastRecordNanos = System.nanoTime();
         while (recordsLeft > 0 && !signalled && (follow || !isAtEnd(member))) {
-            List<ConsumedRecord> records = poll(member);
+            List<ConsumedRecord> records = member.poll(POLL);
             if (records.isEmpty()) {
                 onIdle(client, member, group, Duration.ofNanos(System.nanoTime() - lastRecordNanos));
             } else {
@@ -99,20 +101,22 @@ final class GroupReader {
         }
     }
 
-    /** Reports missed deletions like a gap, and goes on. */
-    private List<ConsumedRecord> poll(GroupConsumer member) {
-        try {
-            return member.poll(POLL);
-        } catch (QuorateException e) {
-            if (e.kind() != QuorateException.Kind.DELETES_MISSED) {
-                throw e;
-            }
-            terminal.error(String.valueOf(e.getMessage()));
-            TopicPartition partition = new TopicPartition(e.metadata().getOrDefault("topic", ""), (int)
-                    e.number("partition").orElseThrow());
-            member.seek(partition, Position.offset(e.nextOffset().orElseThrow()));
-            return List.of();
-        }
+    private static CliException deletesMissed(QuorateException e, String group, String topic) {
+        String names = names(group, topic);
+        return new CliException(
+                ExitCode.PRECONDITION,
+                e.reason(),
+                e.getMessage(),
+                "throw away the table that the group has built; after quorate group reset --to start " + names
+                        + " it reads the whole topic again\n"
+                        + "if a trim or a retention has moved the start, use quorate group delete-offsets " + names
+                        + " instead, which deletes its offsets there for good; quorate read then begins at the start",
+                e);
+    }
+
+    private static String names(String group, String topic) {
+        return (group.startsWith("-") || topic.startsWith("-") ? "-- " : "") + TypedCommand.argument(group) + " "
+                + topic;
     }
 
     /** Prints records of one partition. */

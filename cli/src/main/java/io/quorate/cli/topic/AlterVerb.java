@@ -71,7 +71,10 @@ final class AlterVerb extends ClientVerb {
         settings.checkUnits(terminal());
         // Fewer replicas mean that copies are deleted.
         try (QuorateClient client = replicas == null ? connect() : connectToDestroy()) {
-            confirmation.require(terminal(), price(client));
+            TopicPrice price = new TopicPrice(client, name, timeout());
+            price.withoutEffect(settings.options())
+                    .forEach(sentence -> terminal().error("warning: " + sentence));
+            confirmation.require(terminal(), sentences(price));
             TopicInfo topic =
                     client.admin().alterTopic(name, partitions, replicas == null ? 0 : replicas, settings.options());
             output.printChange(
@@ -89,8 +92,7 @@ final class AlterVerb extends ClientVerb {
         return ExitCode.OK;
     }
 
-    private List<String> price(QuorateClient client) {
-        TopicPrice price = new TopicPrice(client, name, timeout());
+    private List<String> sentences(TopicPrice price) {
         List<String> sentences = new ArrayList<>();
         price.ofSettings(settings.options(), this::sizes).ifPresent(sentences::add);
         price.ofCompaction(settings.options()).ifPresent(sentences::add);

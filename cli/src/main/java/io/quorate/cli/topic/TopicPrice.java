@@ -16,6 +16,7 @@ import io.quorate.node.text.ByteSize;
 import io.quorate.node.text.TimeSpan;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -83,7 +84,8 @@ final class TopicPrice {
         }
         return Optional.of(
                 "this moves keys of " + topic.name() + " for good, and leaves their values behind: quorate get"
-                        + " looks for them in their new partitions, and no later record or tombstone removes the old values");
+                        + " looks for them in their new partitions, and only a tombstone in its old partition removes an old"
+                        + " value: quorate append TOPIC/N --tombstone KEY");
     }
 
     /** Empty unless the topic gets fewer replicas. */
@@ -155,6 +157,7 @@ final class TopicPrice {
         Optional<Compaction> before = present().compaction();
         return changed(present(), change).compaction().flatMap(after -> {
             String limits = (after.minLagMillis() == 0 ? "" : " once they are " + span(after.minLagMillis()) + " old")
+                    + (after.erases() ? ", with a deadline of " + span(after.maxLagMillis()) : "")
                     + ", and tombstones "
                     + (after.deleteRetentionMillis() == 0
                             ? "right after"
@@ -162,7 +165,8 @@ final class TopicPrice {
             if (before.isPresent()) {
                 return isEarlier(after, before.get())
                         ? Optional.of("compaction then deletes records of " + topic.name()
-                                + " earlier, for good: replaced ones" + limits)
+                                + " earlier, for good: replaced ones" + (after.minLagMillis() == 0 ? " of any age" : "")
+                                + limits)
                         : Optional.empty();
             }
             Map<Integer, TailInfo> tails = tails();
@@ -171,6 +175,34 @@ final class TopicPrice {
                     + limits + notCounted(tails.keySet())
                     + ". Quorate's clients of earlier releases cannot read the topic then");
         });
+    }
+
+    /** One sentence for each setting that the change names in vain, or puts out of effect. */
+    List<String> withoutEffect(TopicOptions change) {
+        TopicSettings present = present();
+        TopicSettings next = changed(present, change);
+        Set<String> named = texts(change).keySet();
+        List<String> sentences = new ArrayList<>();
+        for (TopicSetting<Long> limit : List.of(TopicSetting.RETENTION_MS, TopicSetting.RETENTION_BYTES)) {
+            boolean isExpected = !present.isOnlyCompact() || (next.isCompacted() && named.contains(limit.name()));
+            if (isExpected && next.isOnlyCompact() && next.get(limit) > 0) {
+                sentences.add(limit.name() + " deletes nothing while cleanup.policy is compact; for a retention too,"
+                        + " use --set cleanup.policy=compact,delete");
+            }
+        }
+        if (named.contains(TopicSetting.COMPACTION.name())
+                && next.get(TopicSetting.COMPACTION).equals("on")
+                && !next.asksForCompaction()) {
+            sentences.add("compaction=on does nothing while cleanup.policy lacks compact; add --set"
+                    + " cleanup.policy=compact, or compact,delete to keep a retention");
+        }
+        long minLag = next.get(TopicSetting.MIN_COMPACTION_LAG_MS);
+        long maxLag = next.get(TopicSetting.MAX_COMPACTION_LAG_MS);
+        if (next.isCompacted() && minLag > maxLag && !named.isEmpty()) {
+            sentences.add("max.compaction.lag.ms erases no value within " + span(maxLag)
+                    + ", because min.compaction.lag.ms keeps every record for " + span(minLag));
+        }
+        return sentences;
     }
 
     private static boolean isEarlier(Compaction after, Compaction before) {
@@ -203,14 +235,19 @@ final class TopicPrice {
         }));
     }
 
-    private static TopicSettings changed(TopicSettings present, TopicOptions change) {
+    /** The new values of the settings that can delete records, by name. */
+    private static Map<String, String> texts(TopicOptions change) {
         Map<String, String> texts = new TreeMap<>(change.settings());
         texts.keySet().removeIf(name -> !TopicSetting.deletesRecords(name));
         change.retention()
                 .ifPresent(age -> texts.put(TopicSetting.RETENTION_MS.name(), String.valueOf(age.toMillis())));
         change.retentionBytes().ifPresent(size -> texts.put(TopicSetting.RETENTION_BYTES.name(), String.valueOf(size)));
+        return texts;
+    }
+
+    private static TopicSettings changed(TopicSettings present, TopicOptions change) {
         // The cluster refuses an invalid value, and then changes nothing.
-        return TopicSettings.Change.NONE.with(texts) instanceof Result.Ok<TopicSettings.Change> valid
+        return TopicSettings.Change.NONE.with(texts(change)) instanceof Result.Ok<TopicSettings.Change> valid
                 ? valid.value().applyTo(present)
                 : present;
     }
