@@ -324,6 +324,16 @@ class ReadsBelowFloorTest {
     private Offset breakInHole() {
         topic.write("a=1");
         topic.write("b=1");
+        Append lost = loseRecordByRestore();
+        topic.write("b=2");
+        topic.write("b=3");
+        topic.write("b=4");
+        pushOutOfTheLog();
+        restartAll();
+        return new Offset(3, lost.generation);
+    }
+
+    private Append loseRecordByRestore() {
         cluster.run(100);
         List<SimulatedDisk> backup =
                 cluster.all().stream().map(VirtualNode::snapshot).toList();
@@ -335,12 +345,27 @@ class ReadsBelowFloorTest {
         }
         cluster.all().forEach(VirtualNode::start);
         cluster.awaitReady();
-        topic.write("b=2");
-        topic.write("b=3");
-        topic.write("b=4");
+        return lost;
+    }
+
+    /** An earlier recovery may have served entries that a later leader of this history has replaced. */
+    @Test
+    @DisplayName("a reader whose generation had ended before its offset, and before a break, is sent to that end")
+    void replacedBeforeBreak() {
+        long first = topic.write("a=1").generation;
+        restartAll();
+        topic.write("b=1");
+        topic.write("c=1");
+        loseRecordByRestore();
+        topic.write("d=1");
         pushOutOfTheLog();
         restartAll();
-        return new Offset(3, lost.generation);
+
+        Refusal refusal = finish(pausedAfter(1, between(new Offset(3, first), 100))).refusal;
+
+        assertEquals(Reason.HISTORY_CHANGED, refusal.reason());
+        assertEquals("1", refusal.metadata().get("next_offset"));
+        assertNull(finish(pausedAfter(1, between(new Offset(1, first), 100))).refusal);
     }
 
     @Test

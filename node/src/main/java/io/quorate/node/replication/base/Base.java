@@ -108,6 +108,27 @@ public record Base(Shelf shelf, Manifest manifest) {
     }
 
     /**
+     * Finds the end of the batches up to a generation, if a batch of a later one starts before this offset. Generations
+     * never fall, so it is a binary search.
+     */
+    public OptionalLong findEarlyEnd(long generation, long offset) {
+        long low = manifest.startOffset();
+        long high = offset;
+        while (low < high) {
+            long middle = low + (high - low) / 2;
+            List<StoredBatch> next = read(middle, 0);
+            if (next.isEmpty() || next.get(0).generation() > generation) {
+                high = middle;
+            } else {
+                low = next.get(0).nextOffset();
+            }
+        }
+        return read(low, 0).stream().limit(1).anyMatch(later -> later.baseOffset() < offset)
+                ? OptionalLong.of(low)
+                : OptionalLong.empty();
+    }
+
+    /**
      * Finds the first batch that was appended at or after a time, and returns its first offset.
      *
      * @param latestMillis a later time comes from a wrong clock. As in the log, such a batch matches unless an older one

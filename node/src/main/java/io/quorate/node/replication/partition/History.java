@@ -154,6 +154,21 @@ final class History {
 
     /** Answers with the offset to go on from, or with nothing if the log has what the reader has seen. */
     void compare(long offset, long generation, Consumer<Result<OptionalLong>> answer) {
+        compareWithBreaks(offset, generation, changed -> {
+            if (changed instanceof Result.Ok<OptionalLong> ok) {
+                // The manifest knows no elections, but the packed batches may show that one came earlier.
+                log.findEarlyEnd(
+                        generation,
+                        ok.value().orElse(offset),
+                        found -> answer.accept(
+                                found.flatMap(end -> end.isPresent() ? changedAt(end.getAsLong()) : changed)));
+            } else {
+                answer.accept(changed);
+            }
+        });
+    }
+
+    private void compareWithBreaks(long offset, long generation, Consumer<Result<OptionalLong>> answer) {
         if (generation > appliedTerm() || mayBeOfOtherHistory(generation)) {
             findEnd(
                     lastBeforeFirstBreak(),

@@ -509,6 +509,16 @@ public class PartitionLog {
         }
     }
 
+    /** See {@link Base#findEarlyEnd}. */
+    void findEarlyEnd(long generation, long offset, Consumer<Result<OptionalLong>> answer) {
+        Optional<Base> base = replica.base().base().filter(held -> hasPackedRecords());
+        if (base.isEmpty()) {
+            answer.accept(new Result.Ok<>(OptionalLong.empty()));
+        } else {
+            offload(store -> base.get().findEarlyEnd(generation, offset), answer);
+        }
+    }
+
     /** Whether the applied log has no entry of this generation, although it reaches back before it. */
     boolean lacks(long generation) {
         TermStarts terms = replica.core().terms();
