@@ -234,6 +234,29 @@ class BaseCopyTest {
     }
 
     @Test
+    @DisplayName("is replaced by an empty one if the only copy is lost, and all its records are trimmed since")
+    void onlyCopyLostAndTrimmed() {
+        VirtualNode first = topic.leader();
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.OfBase);
+        topic.overwrite(20, 3);
+        topic.await("the trim", () -> topic.base(first).manifest().sweptOffset() == 60 && topic.segments(first) == 1);
+        assertTrue(first.disk().rot(file(first, ".manifest"), 100, 1, 0xFF));
+        first.kill();
+        cluster.network().drop((from, message) -> false);
+        cluster.trim(CompactedTopic.TABLE, 60).value();
+        cluster.run(10_000);
+
+        first.start();
+
+        topic.await(
+                "a whole base",
+                () -> topic.base(first).floor() == 60 && topic.base(first).isWhole());
+        topic.put("key", "value");
+        topic.awaitCompacted();
+        assertEquals(List.of(new CompactedTopic.Row(60, "key", "value")), topic.rows(first));
+    }
+
+    @Test
     @DisplayName("comes before the snapshot with which a damaged log is repaired")
     void repairedLog() {
         compact(10);

@@ -41,6 +41,9 @@ public final class OperatorRun {
     private static final int MEND_EVERY_MILLIS = 400;
     private static final int WHOLE_WITHIN_MILLIS = 40_000;
 
+    /** An accepted loss can leave 100,000 empty records, and a new replica copies their packs in pieces of 1 or 2 KiB. */
+    private static final int COPIED_WITHIN_MILLIS = 80_000;
+
     /** How long the operator waits for a repair or an election before giving up records. */
     private static final int GIVE_UP_AFTER_MILLIS = 6_000;
 
@@ -232,7 +235,7 @@ public final class OperatorRun {
         while (!health.isHealthySince(settledSince + (cluster.mayRot ? SCRUBBED_WITHIN_MILLIS : 0))) {
             long millis = cluster.time.nowMillis() - since;
             Violation.require(
-                    millis < WHOLE_WITHIN_MILLIS,
+                    millis < WHOLE_WITHIN_MILLIS + (compacts ? COPIED_WITHIN_MILLIS : 0),
                     Invariant.CONVERGENCE,
                     "the faults have ended, but %s; the status is %s",
                     whyUnsettled().orElse("nothing moves"),

@@ -61,6 +61,18 @@ final class LogPacking implements Step {
         return Optional.empty();
     }
 
+    /**
+     * Packs nothing, and raises the floor over trimmed records. Blocks.
+     *
+     * @return empty if no snapshot ends between the two offsets
+     */
+    static Optional<Step> beginEmpty(
+            LogStore store, Shelf shelf, StepName name, long leastFloor, long lowWatermark, PackLimits limits) {
+        return store.snapshotUpTo(lowWatermark)
+                .filter(end -> end.nextOffset() >= leastFloor && end.nextOffset() <= lowWatermark)
+                .map(end -> new LogPacking(store, shelf, name, end.nextOffset(), end, limits));
+    }
+
     private List<StoredBatch> read(long offset, int maxBytes) {
         return store.read(store.indexOfOffset(offset), last.index(), maxBytes).stream()
                 .filter(entry -> entry.type() == EntryType.RECORDS)

@@ -131,6 +131,16 @@ final class Members {
                 .isPresent();
     }
 
+    /** The highest floor of a member whose base is damaged or lost; 0 if there is none. */
+    long highestDamagedFloor() {
+        return others().stream()
+                .flatMap(member -> statusOf(member).stream())
+                .filter(status -> status.base().equals(BaseId.NONE))
+                .mapToLong(BaseStatus::floor)
+                .max()
+                .orElse(0);
+    }
+
     boolean isHeldByMajority() {
         return replica.core()
                 .membership()

@@ -198,7 +198,23 @@ final class Steps {
             }
             trouble = Obstacle.MEMBER_COPYING;
         }
-        return canPack ? Optional.of(() -> pack(from, segments)) : Optional.empty();
+        return canPack ? Optional.of(() -> pack(from, segments)) : passTrimmedRecords(manifest);
+    }
+
+    /** A member that has lost the only base of its floor needs another, even if no record is left to pack. */
+    private Optional<Runnable> passTrimmedRecords(Manifest manifest) {
+        long floor = members.highestDamagedFloor();
+        long lowWatermark = replica.lowWatermark();
+        if (floor <= manifest.floor() || floor > lowWatermark) {
+            return Optional.empty();
+        }
+        return Optional.of(() -> start(
+                name -> new StepRun.Plan(
+                        name,
+                        store -> LogPacking.beginEmpty(store, local.shelf(), name, floor, lowWatermark, node.limits),
+                        this::noted,
+                        false),
+                this::end));
     }
 
     private boolean isSweepDue(Schedule schedule, Manifest manifest) {
