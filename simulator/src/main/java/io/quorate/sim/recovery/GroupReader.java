@@ -7,7 +7,6 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
-import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -118,7 +117,7 @@ final class GroupReader {
             Violation.require(
                     entry.baseOffset() >= committed
                             || processed.contains(entry.payload())
-                            || LossMarker.isOne(entry)
+                            || KeyedRecords.isLoss(entry)
                             || wasGone(entry),
                     Invariant.EVERY_RECORD_IS_CONSUMED,
                     "the group of %s has the offset %d, but has not processed the record at %d",

@@ -51,6 +51,11 @@ final class KeyedRecords {
         return Payload.wrap(builder.build(producer, 0, sequence));
     }
 
+    /** A pack may cut the marker of a large loss into pieces. No other batch of these runs has several records. */
+    static boolean isLoss(StoredBatch batch) {
+        return batch.recordCount() > 1 || LossMarker.isOne(batch);
+    }
+
     /** Empty if no other record has the key of this batch. */
     static Optional<String> sharedKeyOf(Payload batch) {
         return Optional.ofNullable(TableOracle.recordsOf(new StoredBatch(0, 1, 1, 0, 0, batch))
@@ -66,7 +71,7 @@ final class KeyedRecords {
                 && (offset < horizon
                         || log.stream()
                                 .anyMatch(later -> later.baseOffset() > offset
-                                        && (LossMarker.isOne(later)
+                                        && (isLoss(later)
                                                 || sharedKeyOf(later.payload()).equals(key))));
     }
 }

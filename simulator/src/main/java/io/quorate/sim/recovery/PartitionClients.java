@@ -14,7 +14,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
@@ -243,8 +242,8 @@ final class PartitionClients {
                 .filter(entry -> entry.baseOffset() >= first && !mayBeCompacted(entry, stored))
                 .anyMatch(entry -> Optional.ofNullable(stored.get(entry.baseOffset()))
                         .filter(now -> now.payload().equals(entry.payload())
-                                || LossMarker.isOne(now)
-                                || LossMarker.isOne(entry))
+                                || KeyedRecords.isLoss(now)
+                                || KeyedRecords.isLoss(entry))
                         .isEmpty());
         boolean isUnchanged = seen.stream()
                 .allMatch(entry -> entry.equals(stored.get(entry.baseOffset())) || isSurelyCompacted(entry, stored));
@@ -263,7 +262,7 @@ final class PartitionClients {
     /** The record is gone, and the one before its place does not show that another history has given its offset again. */
     private static boolean mayBeCompacted(StoredBatch entry, NavigableMap<Long, StoredBatch> stored) {
         Map.Entry<Long, StoredBatch> before = stored.floorEntry(entry.baseOffset());
-        return !LossMarker.isOne(entry)
+        return !KeyedRecords.isLoss(entry)
                 && KeyedRecords.sharedKeyOf(entry.payload()).isPresent()
                 && (before == null
                         || (before.getKey() < entry.baseOffset()

@@ -4,7 +4,6 @@ package io.quorate.sim.recovery;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.recovery.Plan;
-import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -44,7 +43,7 @@ final class PartitionHistory {
     }
 
     void onRead(StoredBatch entry) {
-        if (LossMarker.isOne(entry)) {
+        if (KeyedRecords.isLoss(entry)) {
             Violation.require(
                     isDamaged, Invariant.GIVEN_UP_ONLY_WHEN_LOST, "%s has given up records without damage", partition);
         } else {
