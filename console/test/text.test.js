@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
 import {test} from 'node:test';
 import {count} from '../src/main/resources/io/quorate/console/core/format.js';
-import {quote, visible} from '../src/main/resources/io/quorate/console/core/text.js';
+import {argument, quote, visible} from '../src/main/resources/io/quorate/console/core/text.js';
 
 test('control and direction characters become escapes, and other text stays', () => {
   assert.equal(visible('a\u001b[0m\u202eb\u0085\r'), String.raw`a\u001b[0m\u202eb\u0085\u000d`);
@@ -16,6 +16,10 @@ test('bash reads a quoted name as that name, and the quoted form hides nothing',
 
   assert.deepEqual(read.split('\0').slice(0, -1), names);
   assert.deepEqual(names.map(quote).map(visible), names.map(quote));
+});
+
+test('an argument that begins with @ is escaped, so that quorate does not take it for a file of arguments', () => {
+  assert.deepEqual(['@notes', '@@x', '@a b', 'orders/0@7'].map(argument), ['@@notes', '@@@x', "'@@a b'", 'orders/0@7']);
 });
 
 test('a number of 64 bits is shown exactly', () => {

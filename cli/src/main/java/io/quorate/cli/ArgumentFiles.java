@@ -10,7 +10,8 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Decides where {@code @FILE} stands for the arguments in that file: only in the place of a verb or an option. Picocli
- * would read it everywhere, also in the place of a key or a name.
+ * would read it everywhere, also in the place of a key or a name. Scripts write a name's leading {@code @} twice, so
+ * {@code @@} stands for one, except in the key of a look-up or a tombstone.
  */
 final class ArgumentFiles {
     private ArgumentFiles() {}
@@ -22,9 +23,13 @@ final class ArgumentFiles {
         int position = 0;
         boolean isValue = false;
         boolean restIsText = false;
+        String before = "";
         for (String word : arguments) {
             boolean isText = restIsText || isValue || takesText(verb, position) || PartitionTarget.isInternal(word);
-            escaped.add(isText && word.startsWith("@") ? "@" + word : word);
+            boolean isKey = isValue ? before.equals("--tombstone") : verb.name().equals("get");
+            boolean isDoubled = word.startsWith("@@") && !isKey;
+            escaped.add(isText && word.startsWith("@") && !isDoubled ? "@" + word : word);
+            before = word;
             if (!isValue && !word.startsWith("-")) {
                 CommandLine below = verb.subcommands().get(word);
                 // If a file names the verb, the meaning of the later words is unknown.

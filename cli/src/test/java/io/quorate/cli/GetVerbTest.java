@@ -130,6 +130,10 @@ class GetVerbTest {
         assertEquals(0, cli().run("append", "users", "--tombstone", key).exitCode());
         assertEquals("1\n", run("get users bob").out());
         assertEquals(4, cli().run("get", "users", key).exitCode());
+        assertEquals(
+                "2\n", cli().run("read", "users", "--key", "@" + key, "-n", "1").out(), "as scripts double it");
+        run("append users --tombstone @@x");
+        assertEquals(4, run("get users @@x").exitCode());
     }
 
     @Test

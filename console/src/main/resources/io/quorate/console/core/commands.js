@@ -1,7 +1,7 @@
 // The commands that do what a button does, ready to be pasted into a shell.
 import {encode} from './api.js';
 import {session} from './session.js';
-import {quote} from './text.js';
+import {argument, quote} from './text.js';
 
 /**
  * A `quorate` command. Names come last, behind `--` if one of them looks like an option.
@@ -21,7 +21,7 @@ export function quorate(verb, names = [], options = {}) {
   );
   const given = names.map(String);
   const rest = given.some(name => name.startsWith('-')) ? [...flags, '--', ...given] : [...given, ...flags];
-  return ['quorate', verb, ...rest.map(quote)].join(' ');
+  return ['quorate', verb, ...rest.map(verb === 'get' ? quote : argument)].join(' ');
 }
 
 /** @param {string} route @param {object} request @param {Record<string, string>} headers */

@@ -18,3 +18,6 @@ export function quote(word) {
     Array.from(new TextEncoder().encode(char), byte => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
   return `$'${word.replace(/[^ -&(-[\]-~]/gu, escape)}'`;
 }
+
+/** Quotes one argument of `quorate`, which reads `@@name` as `@name`, except for the key of `get`. @param {string} word */
+export const argument = word => quote(word.startsWith('@') ? `@${word}` : word);

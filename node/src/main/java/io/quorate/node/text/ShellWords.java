@@ -5,9 +5,9 @@ package io.quorate.node.text;
 public final class ShellWords {
     private ShellWords() {}
 
-    /** A name that stands after the options. It must not be taken for an option. */
+    /** A name that stands after the options. It must be taken neither for an option nor for a file of arguments. */
     public static String name(String name) {
-        return (name.startsWith("-") ? "-- " : "") + argument(name);
+        return (name.startsWith("-") ? "-- " : "") + argument(name.startsWith("@") ? "@" + name : name);
     }
 
     /** A name and its options. The name comes first, unless it needs {@code --}, behind which no option counts. */
