@@ -68,6 +68,7 @@ import io.quorate.v1.FindOffsetRequest;
 import io.quorate.v1.FindOffsetResponse;
 import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.GetTailResponse;
+import io.quorate.v1.GetValueRequest;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
 import io.quorate.v1.ListTopicsRequest;
@@ -958,6 +959,10 @@ class ClientServicesTest {
                             AppendSessionRequest.newBuilder()
                                     .setOpen(AppendSessionOpen.getDefaultInstance())
                                     .build(),
+                    "GetValue",
+                            GetValueRequest.newBuilder()
+                                    .setKey(ByteString.EMPTY)
+                                    .build(),
                     "ListEvents", ListEventsRequest.newBuilder().setTopic("t").build());
             // Changes go to the metadata leader, which need not ask another node.
             Set<String> changes = Set.of("CreateTopic", "AlterTopic", "DeleteTopic", "ChangeCluster");
@@ -980,7 +985,7 @@ class ClientServicesTest {
                         asked.add(method.getBareMethodName());
                     });
 
-            assertEquals(9, asked.size(), asked.toString());
+            assertEquals(10, asked.size(), asked.toString());
         }
 
         private static boolean namesTopic(Descriptor message) {
