@@ -395,7 +395,7 @@ final class BaseCopy {
         } else if (isOwn
                 || (aheadTerm > 0 && !mayLeadSoon())
                 || replica.appliedIndex() >= target.lastEntry().index()) {
-            replica.expect(target);
+            replica.campaignOnlyWith(aheadTerm > 0 ? target.lastEntry() : target.floorEntry());
             local.install(target, () -> end(true), this::fail);
         } else if (members.nowNanos() - sinceNanos < members.electionNanos()) {
             later(members.electionNanos() / LOOKS_PER_ELECTION_TIMEOUT, () -> install(sinceNanos));

@@ -41,7 +41,7 @@ final class LeaderFitness {
     private final boolean storesRecords;
     private final int electionTimeoutTicks;
     private final LeaderReach reach;
-    private final LongSupplier packedIndex;
+    private final LongSupplier baseIndex;
     private int leaderlessTicks;
     private boolean wasFit;
     /** The last term in which this member began to give up. It tries one hand-over per term. */
@@ -49,11 +49,11 @@ final class LeaderFitness {
 
     /**
      * @param storesRecords false for the registry, which may use the reserved space of a full disk
-     * @param packedIndex the last entry whose records are in the replica's base
+     * @param baseIndex the last entry that the replica's base needs in the log
      */
     LeaderFitness(
-            DiskWatch disk, RaftCore core, boolean storesRecords, int electionTimeoutTicks, LongSupplier packedIndex) {
-        this.packedIndex = packedIndex;
+            DiskWatch disk, RaftCore core, boolean storesRecords, int electionTimeoutTicks, LongSupplier baseIndex) {
+        this.baseIndex = baseIndex;
         this.disk = disk;
         this.core = core;
         this.storesRecords = storesRecords;
@@ -70,7 +70,7 @@ final class LeaderFitness {
     void tick() {
         boolean full = storesRecords && disk.space().isFull();
         reach.tick();
-        boolean isBehindBase = core.lastIndex() < packedIndex.getAsLong();
+        boolean isBehindBase = core.lastIndex() < baseIndex.getAsLong();
         wasFit = !disk.isStalled() && !full && !reach.letsOthersLead() && !isBehindBase;
         // An idle replica gets no ticks, but an unfit one needs them to pass on the leadership.
         core.permitQuiescence(wasFit);

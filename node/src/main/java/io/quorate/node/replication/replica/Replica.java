@@ -9,7 +9,6 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.base.HeldBase;
-import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.disk.GroupCommit;
 import io.quorate.node.replication.disk.UnflushedBudget;
 import io.quorate.node.replication.group.BreakCut;
@@ -100,7 +99,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     private RaftCore core;
 
     private LeaderFitness fitness;
-    private long packedIndex;
+    private long baseIndex;
     private ReadBarrier reads;
     private PersistQueue persists;
 
@@ -175,11 +174,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         core = cores.apply(recovered);
         tenure = MemberId.tenure(core.self());
         fitness = new LeaderFitness(
-                context.disk(),
-                core,
-                !name.equals(GroupName.METADATA),
-                config.electionTimeoutTicks(),
-                () -> packedIndex);
+                context.disk(), core, !name.equals(GroupName.METADATA), config.electionTimeoutTicks(), () -> baseIndex);
         reads = new ReadBarrier(core, READ_PATIENCE * config.electionTimeoutTicks());
         persists = new PersistQueue(
                 turns.flushes(),
@@ -643,13 +638,13 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** Changes to a base that is durable, with its floor. */
     public void hold(HeldBase next) {
         base = next;
-        expect(next.manifest());
+        campaignOnlyWith(next.manifest().floorEntry());
         listener.onBaseChanged();
     }
 
-    /** The disk has this base, or is about to get it. */
-    public void expect(Manifest manifest) {
-        packedIndex = manifest.floorEntry().index();
+    /** This entry has shaped a base that the disk has, or is about to get. */
+    public void campaignOnlyWith(EntryId shaping) {
+        baseIndex = Math.max(baseIndex, shaping.index());
     }
 
     /** Whether the base is lost, or shaped by entries that are not applied here. It must not be read then. */
