@@ -38,6 +38,7 @@ class ExitCodeTest {
                 Map.entry("TRIMMED", 5),
                 Map.entry("BEYOND_TAIL", 5),
                 Map.entry("HISTORY_CHANGED", 5),
+                Map.entry("DELETES_MISSED", 5),
                 Map.entry("NOT_ENOUGH_NODES", 5),
                 Map.entry("CHANGE_REFUSED", 5),
                 Map.entry("OFFSET_CONFLICT", 5),
