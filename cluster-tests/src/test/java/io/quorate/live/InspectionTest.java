@@ -205,9 +205,11 @@ class InspectionTest {
                             && row.getEvent().getKind() == EventKind.EVENT_KIND_PEER_DISCONNECTED);
         });
 
+        // A node counts as silent, and not yet as down, while the last report of a peer still hears it.
         ClusterStatus degraded = status(
                 asked,
                 status -> status.getHealth() == Health.HEALTH_DEGRADED
+                        && status.getNodes(leader.id() - 1).getPresence() == Presence.PRESENCE_DOWN
                         && status.getPartitions().getUnavailable() == 0
                         && status.getMetadataLeaderId() != 0
                         && !status.getCoverage().getSilentNodeIdsList().contains(third));
@@ -216,7 +218,6 @@ class InspectionTest {
                 degraded.getSentence()
                         .startsWith("degraded: node " + leader.id() + " is down; under-replicated: metadata"),
                 degraded.getSentence());
-        assertEquals(Presence.PRESENCE_DOWN, degraded.getNodes(leader.id() - 1).getPresence());
         assertTrue(degraded.getNodes(leader.id() - 1).getReportAgeMs()
                 >= degraded.getNodes(asked - 1).getReportAgeMs());
         assertFalse(degraded.getAnyNodeMayFail());
