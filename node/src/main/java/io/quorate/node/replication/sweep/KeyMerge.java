@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Merges the key indexes of packs. Of all records with one hash, that of the newest pack replaces the others. */
 final class KeyMerge {
-    /** What a key counts for in the pace of the work. */
+    /** A key counts as this many bytes in the pace of the work. */
     static final int WORK_BYTES_PER_KEY = 24;
 
     /** @param replaced null if the pack is not to be rewritten yet */

@@ -32,7 +32,7 @@ final class UploadQueue extends Http2ConnectionAdapter {
 
     private static final int WIDE_WINDOW_BYTES = GrpcServers.FLOW_CONTROL_WINDOW_BYTES;
 
-    /** What a waiting call holds. All calls that a client's connection may open then take 32 MiB. */
+    /** A waiting call holds this. All calls that a client's connection may open then take 32 MiB. */
     private static final int NARROW_WINDOW_BYTES = 4 << 10;
 
     /** A request of up to this size never waits. */
@@ -55,7 +55,7 @@ final class UploadQueue extends Http2ConnectionAdapter {
 
     private final Set<Call> sending = new LinkedHashSet<>();
 
-    /** What the sending calls have yet to send, and what they have sent in this second. */
+    /** The sending calls have yet to send the first amount, and have sent the second in this second. */
     private long expectedBytes;
 
     private long recentBytes;
