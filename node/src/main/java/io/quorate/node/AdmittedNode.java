@@ -31,6 +31,7 @@ import io.quorate.node.cluster.report.TroubleSurvey;
 import io.quorate.node.cluster.security.runtime.AccessHistory;
 import io.quorate.node.cluster.security.runtime.LocalSecurity;
 import io.quorate.node.cluster.security.runtime.SecurityDuties;
+import io.quorate.node.cluster.transaction.Transactions;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.disk.DiskWatch;
@@ -114,6 +115,7 @@ final class AdmittedNode {
     private final NodeTicks ticks;
     private final Scrubber scrubber;
     private final Questions questions;
+    private final Transactions transactions;
     private final ConsumerGroups groups;
     private final MissingLogs missingLogs;
     private final FirstLeaders firstLeaders;
@@ -270,6 +272,15 @@ final class AdmittedNode {
 
         replicas.checkSettingsWith(metadata::whenCurrent);
         all = new AllReplicas(metadata, replicas);
+        transactions = new Transactions(
+                settings.clientAddress(),
+                settings.transactions(),
+                metadata,
+                replicas,
+                questions,
+                peers,
+                this::groups,
+                seams.prng());
         groups = new ConsumerGroups(
                 context,
                 settings.clientAddress(),
@@ -311,6 +322,7 @@ final class AdmittedNode {
                 time,
                 new ObservedRequests(loop.clock(), observer),
                 groups.api(),
+                transactions,
                 security,
                 new CaughtUpCheck(self, loop.clock(), metadata, replicas.reports(), leaders, peers),
                 new LatestValues(loop, settings.maxTailBytes() / 2));
@@ -339,6 +351,10 @@ final class AdmittedNode {
                 settings.maxInflightBytes(),
                 settings.maxTailBytes(),
                 settings.maxTopicBatchBytes());
+    }
+
+    private ConsumerGroups groups() {
+        return groups;
     }
 
     private boolean isDiskSlow() {
@@ -541,6 +557,7 @@ final class AdmittedNode {
         disk.space().stop();
         router.shutDown();
         groups.stop();
+        transactions.stop();
         loop.run(() -> all.stop(() -> journalUpkeep.close(() -> journal.close(onClosed))));
     }
 
@@ -569,6 +586,7 @@ final class AdmittedNode {
     void onDisconnected(NodeId peer) {
         journal.onPeer(peer, false);
         all.disconnected(peer);
+        questions.onDisconnected(peer);
         // From now on, records may be acknowledged without that peer.
         renewStampEarly();
     }

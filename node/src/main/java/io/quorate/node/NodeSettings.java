@@ -2,6 +2,7 @@
 package io.quorate.node;
 
 import io.quorate.logstore.LogStoreConfig;
+import io.quorate.node.api.TransactionSettings;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.replication.disk.DiskLimits;
@@ -32,6 +33,7 @@ import java.util.SortedMap;
  * @param joins whether a node with an empty disk joins an existing cluster, unless an operator lets it found one
  * @param fileRoom how many partitions the limit on open files allows
  * @param groups the times and sizes of consumer groups
+ * @param transactions the limits of transactions
  * @param kafkaAddress the address (host:port) that this node announces for Kafka's clients; empty if that port is off
  * @param zone this node's zone; empty if it has none
  * @param replaceVoterAfterMillis how long a voter of the registry may be absent before a learner gets its vote
@@ -54,6 +56,7 @@ public record NodeSettings(
         boolean joins,
         FileRoom fileRoom,
         GroupSettings groups,
+        TransactionSettings transactions,
         String kafkaAddress,
         String zone,
         int replaceVoterAfterMillis) {
@@ -102,6 +105,7 @@ public record NodeSettings(
                 joins,
                 FileRoom.UNLIMITED,
                 GroupSettings.DEFAULT,
+                TransactionSettings.DEFAULT,
                 "",
                 "",
                 DEFAULT_REPLACE_VOTER_AFTER_MILLIS);
@@ -126,7 +130,16 @@ public record NodeSettings(
     }
 
     public NodeSettings with(FileRoom room) {
-        return with(peerAddresses, clientAddress, joins, room, groups, kafkaAddress, zone, replaceVoterAfterMillis);
+        return with(
+                peerAddresses,
+                clientAddress,
+                joins,
+                room,
+                groups,
+                transactions,
+                kafkaAddress,
+                zone,
+                replaceVoterAfterMillis);
     }
 
     public NodeSettings with(GroupSettings otherGroups) {
@@ -136,17 +149,40 @@ public record NodeSettings(
                 joins,
                 fileRoom,
                 otherGroups,
+                transactions,
+                kafkaAddress,
+                zone,
+                replaceVoterAfterMillis);
+    }
+
+    public NodeSettings with(TransactionSettings other) {
+        return with(
+                peerAddresses,
+                clientAddress,
+                joins,
+                fileRoom,
+                groups,
+                other,
                 kafkaAddress,
                 zone,
                 replaceVoterAfterMillis);
     }
 
     public NodeSettings withAddresses(SortedMap<NodeId, String> peers, String client) {
-        return with(peers, client, joins, fileRoom, groups, kafkaAddress, zone, replaceVoterAfterMillis);
+        return with(peers, client, joins, fileRoom, groups, transactions, kafkaAddress, zone, replaceVoterAfterMillis);
     }
 
     public NodeSettings withKafkaAddress(String kafka) {
-        return with(peerAddresses, clientAddress, joins, fileRoom, groups, kafka, zone, replaceVoterAfterMillis);
+        return with(
+                peerAddresses,
+                clientAddress,
+                joins,
+                fileRoom,
+                groups,
+                transactions,
+                kafka,
+                zone,
+                replaceVoterAfterMillis);
     }
 
     public NodeSettings withZone(String otherZone) {
@@ -156,17 +192,27 @@ public record NodeSettings(
                 joins,
                 fileRoom,
                 groups,
+                transactions,
                 kafkaAddress,
                 otherZone,
                 replaceVoterAfterMillis);
     }
 
     public NodeSettings withReplaceVoterAfter(int millis) {
-        return with(peerAddresses, clientAddress, joins, fileRoom, groups, kafkaAddress, zone, millis);
+        return with(peerAddresses, clientAddress, joins, fileRoom, groups, transactions, kafkaAddress, zone, millis);
     }
 
     NodeSettings asFounder() {
-        return with(peerAddresses, clientAddress, false, fileRoom, groups, kafkaAddress, zone, replaceVoterAfterMillis);
+        return with(
+                peerAddresses,
+                clientAddress,
+                false,
+                fileRoom,
+                groups,
+                transactions,
+                kafkaAddress,
+                zone,
+                replaceVoterAfterMillis);
     }
 
     private NodeSettings with(
@@ -175,6 +221,7 @@ public record NodeSettings(
             boolean onlyJoins,
             FileRoom room,
             GroupSettings otherGroups,
+            TransactionSettings otherTransactions,
             String kafka,
             String otherZone,
             int voterMillis) {
@@ -196,6 +243,7 @@ public record NodeSettings(
                 onlyJoins,
                 room,
                 otherGroups,
+                otherTransactions,
                 kafka,
                 otherZone,
                 voterMillis);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.node.api.ActiveProducer;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
@@ -27,6 +28,9 @@ import io.quorate.node.api.SessionRefusals;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.Topology;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.api.TransactionRef;
+import io.quorate.node.api.TransactionRefusals;
 import io.quorate.node.cluster.events.FlightRecorder;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
@@ -90,6 +94,7 @@ final class RequestRouter implements NodeApi {
 
     private final ObservedRequests requests;
     private final GroupApi consumerGroups;
+    private final TransactionApi transactions;
     private final Security security;
     private final CaughtUpCheck caughtUp;
     private final LatestValues values;
@@ -107,6 +112,7 @@ final class RequestRouter implements NodeApi {
             ClusterClock time,
             ObservedRequests requests,
             GroupApi consumerGroups,
+            TransactionApi transactions,
             Security security,
             CaughtUpCheck caughtUp,
             LatestValues values) {
@@ -122,6 +128,7 @@ final class RequestRouter implements NodeApi {
         this.time = time;
         this.requests = requests;
         this.consumerGroups = consumerGroups;
+        this.transactions = transactions;
         this.security = security;
         this.caughtUp = caughtUp;
         this.values = values;
@@ -135,6 +142,16 @@ final class RequestRouter implements NodeApi {
     @Override
     public Result<AppendTarget> openAppend(TopicPartition partition, OptionalLong generation) {
         return requests.answered(guarded(() -> withWritable(partition, replica -> openObserved(replica, generation))));
+    }
+
+    @Override
+    public Result<AppendTarget> openAppend(
+            TopicPartition partition, OptionalLong generation, TransactionRef transaction) {
+        return requests.answered(
+                guarded(() -> withWritable(partition, replica -> TransactionRefusals.checkName(transaction.name())
+                        .<Result<AppendTarget>>map(Result.Refused::new)
+                        .orElseGet(() -> replica.openAppend(generation, transaction))
+                        .map(target -> requests.observe(replica.name().groupId(), target)))));
     }
 
     /** Opens a partition of an internal topic for the nodes' own records. */
@@ -197,13 +214,22 @@ final class RequestRouter implements NodeApi {
     }
 
     @Override
+    public void describeProducers(TopicPartition partition, Consumer<Result<List<ActiveProducer>>> answer) {
+        ask(
+                requests.answered(findReplica(partition, SessionToken.EMPTY)),
+                answer,
+                replica -> replica.run(asked -> asked.describeProducers(producers -> tell(answer, producers))));
+    }
+
+    @Override
     public void getValue(
             TopicPartition partition, byte[] key, Freshness freshness, Consumer<Result<LatestValue>> answer) {
         Runnable lookUp = () -> ask(
                 requests.answered(
                         findCompacted(partition.topic()).flatMap(topic -> findReplica(partition, freshness.session()))),
                 answer,
-                replica -> replica.run(asked -> values.find(asked, key, freshness, value -> tell(answer, value))));
+                replica -> replica.run(
+                        asked -> values.find(asked, key, freshness.withCommitted(true), value -> tell(answer, value))));
         if (findCompacted(partition.topic()) instanceof Result.Ok) {
             lookUp.run();
         } else {
@@ -412,6 +438,16 @@ final class RequestRouter implements NodeApi {
     @Override
     public Result<GroupApi> groups() {
         return guarded(() -> new Result.Ok<>(consumerGroups));
+    }
+
+    @Override
+    public Result<TransactionApi> transactions() {
+        return guarded(() -> new Result.Ok<>(transactions));
+    }
+
+    @Override
+    public boolean hasTransactions() {
+        return metadata.registry().features().isOn(Feature.TRANSACTIONS);
     }
 
     @Override

@@ -21,6 +21,8 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
@@ -132,6 +134,17 @@ final class UnadmittedNode implements NodeApi {
 
     @Override
     public Result<ClusterView.TopicView> topic(String topic) {
+        return refused();
+    }
+
+    @Override
+    public Result<AppendTarget> openAppend(
+            TopicPartition partition, OptionalLong generation, TransactionRef transaction) {
+        return refused();
+    }
+
+    @Override
+    public Result<TransactionApi> transactions() {
         return refused();
     }
 

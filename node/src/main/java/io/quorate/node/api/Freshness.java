@@ -8,10 +8,20 @@ import io.quorate.wire.session.SessionToken;
  *
  * @param session the answer covers everything that this session has written or seen
  * @param maxStalenessMillis the bound of {@link ReadConsistency#BOUNDED}; the other levels ignore it
+ * @param committed whether the reader ends at the {@linkplain Marks#stableOffset stable offset}, and gets holes in place
+ *     of aborted records
  */
-public record Freshness(ReadConsistency consistency, SessionToken session, long maxStalenessMillis) {
+public record Freshness(ReadConsistency consistency, SessionToken session, long maxStalenessMillis, boolean committed) {
     /** The least bound of a read that follows. Its replica asks the leader twice within each bound. */
     public static final long MIN_FOLLOWING_MILLIS = 100;
+
+    public Freshness(ReadConsistency consistency, SessionToken session, long maxStalenessMillis) {
+        this(consistency, session, maxStalenessMillis, false);
+    }
+
+    public Freshness withCommitted(boolean onlyCommitted) {
+        return new Freshness(consistency, session, maxStalenessMillis, onlyCommitted);
+    }
 
     public static Freshness of(ReadConsistency consistency) {
         return new Freshness(consistency, SessionToken.EMPTY, 0);

@@ -44,7 +44,16 @@ public record InternalTopic(
             OptionalInt.of(64 << 10),
             OptionalInt.empty());
 
-    public static final List<InternalTopic> ALL = List.of(GROUPS, AUDIT);
+    public static final InternalTopic TRANSACTIONS = new InternalTopic(
+            "@transactions",
+            "outcomes of transactions",
+            "is internal: it stores the transactions; use 'quorate transaction'",
+            Readers.NOBODY,
+            ReplicaKind.COORDINATOR,
+            OptionalInt.empty(),
+            OptionalInt.of(4 << 20));
+
+    public static final List<InternalTopic> ALL = List.of(GROUPS, AUDIT, TRANSACTIONS);
 
     /** The clients that may read the topic. */
     public enum Readers {

@@ -10,7 +10,7 @@ import java.util.Optional;
  * The value of a key in one partition of a compacted topic.
  *
  * @param found the key's last record below {@code nextOffset}; empty if there is none, or if it is a tombstone
- * @param nextOffset the end of the log as the look-up saw it. An append that expects this offset succeeds only if the
+ * @param nextOffset the stable offset as the look-up saw it. An append that expects this offset succeeds only if the
  *     value is still the latest
  * @param marks of the replica when it answered. Its log may have grown beyond {@code nextOffset} by then
  */

@@ -18,6 +18,9 @@ import java.util.OptionalLong;
  *     key. So a read of a whole table must not end below it. 0 without a base
  * @param sweptOffset no record is left that one below this offset replaces or deletes
  * @param horizon the offset after the last tombstone that is removed; 0 if none is
+ * @param stableOffset the first offset of the oldest open transaction, or else the high-water mark; never below the
+ *     low-water mark or the floor
+ * @param hasAborted whether a committed read may find holes because a transaction was aborted
  * @param stalenessMillis the marks cover every record that was acknowledged more than this long before the request, or
  *     before they were taken if the read follows; empty if the replica can prove no bound
  */
@@ -33,9 +36,30 @@ public record Marks(
         long floor,
         long sweptOffset,
         long horizon,
+        long stableOffset,
+        boolean hasAborted,
         OptionalLong stalenessMillis) {
     public Marks(long lowWatermark, long highWatermark, long generation, int leaderId) {
-        this(lowWatermark, highWatermark, generation, leaderId, 0, 0, 0, false, 0, 0, 0, OptionalLong.empty());
+        this(
+                lowWatermark,
+                highWatermark,
+                generation,
+                leaderId,
+                0,
+                0,
+                0,
+                false,
+                0,
+                0,
+                0,
+                highWatermark,
+                false,
+                OptionalLong.empty());
+    }
+
+    /** The offset at which a reader has caught up; see {@link Freshness#committed}. */
+    public long endOffset(boolean committed) {
+        return committed ? stableOffset : highWatermark;
     }
 
     public Marks withStaleness(OptionalLong millis) {
@@ -61,6 +85,8 @@ public record Marks(
                 floor,
                 newSweptOffset,
                 newHorizon,
+                stableOffset,
+                hasAborted,
                 millis);
     }
 
@@ -73,6 +99,7 @@ public record Marks(
     public boolean differFrom(Marks other) {
         return lowWatermark != other.lowWatermark
                 || highWatermark != other.highWatermark
+                || stableOffset != other.stableOffset
                 || generation != other.generation
                 || leaderId != other.leaderId;
     }

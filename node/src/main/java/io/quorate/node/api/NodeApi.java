@@ -18,6 +18,12 @@ public interface NodeApi {
     /** @param generation the generation that the client expects; refused as FENCED if the partition has a newer one */
     Result<AppendTarget> openAppend(TopicPartition partition, OptionalLong generation);
 
+    /** Opens a target whose batches belong to a transaction. Each has the id and epoch of the name's producer. */
+    default Result<AppendTarget> openAppend(
+            TopicPartition partition, OptionalLong generation, TransactionRef transaction) {
+        return new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node serves no partitions"));
+    }
+
     /**
      * Opens a read. The sink is called until the read ends, is refused or is cancelled. A read from the leader sees
      * every record that was acknowledged before this call. If the requested offset does not exist, the sink gets the
@@ -68,12 +74,17 @@ public interface NodeApi {
     }
 
     /**
-     * Finds the latest value of a key in a partition of a compacted topic. The first call reads the log above the floor.
+     * Finds the latest committed value of a key in a partition of a compacted topic. The first call reads the log above the floor.
      *
      * @param freshness which replicas may answer, and how recent the answer must be
      */
     default void getValue(
             TopicPartition partition, byte[] key, Freshness freshness, Consumer<Result<LatestValue>> answer) {
+        answer.accept(new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node serves no partitions")));
+    }
+
+    /** Lists the producers that a partition remembers, with their open transactions. Only the leader answers. */
+    default void describeProducers(TopicPartition partition, Consumer<Result<List<ActiveProducer>>> answer) {
         answer.accept(new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node serves no partitions")));
     }
 
@@ -165,6 +176,16 @@ public interface NodeApi {
     default Result<GroupApi> groups() {
         return new Result.Refused<>(
                 Refusal.of(Refusal.Reason.FEATURE_NOT_ENABLED, "this node does not serve consumer groups"));
+    }
+
+    /** Returns the operations on transactions. Ask for each request: the node may stop serving them. */
+    default Result<TransactionApi> transactions() {
+        return new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node serves no transactions"));
+    }
+
+    /** Whether the cluster's feature level has transactions. */
+    default boolean hasTransactions() {
+        return false;
     }
 
     /** The newest version of record batches that the partitions on this node take now. */

@@ -59,7 +59,12 @@ public record Refusal(Reason reason, String message, Map<String, String> metadat
         QUOTA_EXCEEDED,
         INVALID_SESSION,
         HISTORY_CHANGED,
-        DELETES_MISSED
+        DELETES_MISSED,
+        UNKNOWN_TRANSACTION,
+        TRANSACTION_ABORTED,
+        TRANSACTION_PENDING,
+        INVALID_TRANSACTION_STATE,
+        OLD_CONNECTION
     }
 
     public Refusal {

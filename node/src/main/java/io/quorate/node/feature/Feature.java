@@ -132,7 +132,12 @@ public enum Feature {
     RESTORED_COPIES(3),
 
     /** A topic may be compacted. Its replicas then have a base below their log, and its offsets have holes. */
-    COMPACTION(3);
+    COMPACTION(3),
+    /**
+     * The registry has the internal topic of the coordinators of transactions. A partition that has taken part in one has
+     * further commands, and its state has version 4.
+     */
+    TRANSACTIONS(3);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =

@@ -156,6 +156,12 @@ public final class ClusterClock {
                 : 0;
     }
 
+    /** Whether a majority of the clocks is heard, agrees, and has not just leapt. */
+    public boolean isSure() {
+        ClockView clock = view();
+        return earliestMillis() > 0 && clock.undecidedMillis() == 0 && clock.leapMillis() == 0;
+    }
+
     /**
      * Whether the node has just started, and no majority of the clocks has confirmed its time yet. Records must get no
      * timestamp meanwhile: with one that is too early, retention would delete them at once.

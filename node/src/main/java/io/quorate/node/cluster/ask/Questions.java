@@ -41,7 +41,7 @@ public final class Questions {
         void take(FieldReader in, Consumer<FieldWriter> reply);
     }
 
-    private record Open(NodeId asked, Consumer<FieldReader> onAnswer) {}
+    private record Open(NodeId asked, Consumer<FieldReader> onAnswer, Runnable onDisconnected) {}
 
     private final NodeId self;
     private final EventLoop loop;
@@ -101,16 +101,19 @@ public final class Questions {
 
     /** Asks the leader of a group, which may be this node. */
     public <T> void askLeader(GroupName group, Question<T> question, Consumer<Result<T>> answer) {
-        Result<T> noLeader = later("no leader is known for " + group.label() + " at the moment");
-        // The client did not choose that node, so its redirection means nothing to the client.
         leaders.apply(group)
                 .ifPresentOrElse(
-                        leader -> ask(
-                                leader,
-                                question,
-                                0,
-                                result -> answer.accept(result.isRefusedAs(Reason.NOT_LEADER) ? noLeader : result)),
-                        () -> answer.accept(noLeader));
+                        leader -> ask(leader, question, 0, asLeaderOf(group, answer)),
+                        () -> answer.accept(noLeader(group)));
+    }
+
+    /** The client did not choose the node that was asked, so its redirection means nothing to the client. */
+    public static <T> Consumer<Result<T>> asLeaderOf(GroupName group, Consumer<Result<T>> answer) {
+        return result -> answer.accept(result.isRefusedAs(Reason.NOT_LEADER) ? noLeader(group) : result);
+    }
+
+    public static <T> Result<T> noLeader(GroupName group) {
+        return later("no leader is known for " + group.label() + " at the moment");
     }
 
     /**
@@ -119,6 +122,23 @@ public final class Questions {
      * @param workMillis extends the time limit, for a question that makes much work
      */
     public <T> void ask(NodeId asked, Question<T> question, long workMillis, Consumer<Result<T>> answer) {
+        ask(asked, question, workMillis, false, answer);
+    }
+
+    /** Like {@link #ask}, and ends as soon as the connection breaks. So a killed node costs no time limit. */
+    public <T> void askWhileConnected(NodeId asked, Question<T> question, Consumer<Result<T>> answer) {
+        ask(asked, question, 0, true, answer);
+    }
+
+    public void onDisconnected(NodeId peer) {
+        open.values().stream()
+                .filter(question -> question.asked().equals(peer))
+                .toList()
+                .forEach(question -> question.onDisconnected().run());
+    }
+
+    private <T> void ask(
+            NodeId asked, Question<T> question, long workMillis, boolean needsConnection, Consumer<Result<T>> answer) {
         // The id is random, so that a late answer to an earlier process answers nothing.
         long id = prng.nextLong();
         long millis = limitMillis + workMillis;
@@ -126,11 +146,15 @@ public final class Questions {
             open.remove(id);
             answer.accept(later("node " + asked.value() + " did not answer within " + millis + " ms"));
         });
-        open.put(id, new Open(asked, in -> {
-            Result<T> result = read(question, in);
+        Consumer<Result<T>> end = result -> {
             open.remove(id);
             timeout.cancel();
             answer.accept(result);
+        };
+        open.put(id, new Open(asked, in -> end.accept(read(question, in)), () -> {
+            if (needsConnection) {
+                end.accept(later("the connection to node " + asked.value() + " broke"));
+            }
         }));
         FieldWriter out = new FieldWriter().number(question.kind());
         question.write(out);

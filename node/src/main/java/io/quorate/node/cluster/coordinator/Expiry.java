@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator;
 
-import io.quorate.node.api.ClusterView;
 import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.Effect;
@@ -26,12 +25,6 @@ final class Expiry {
         this.time = time;
         this.settings = settings;
         this.log = log;
-    }
-
-    /** Whether a majority of the clocks is heard, agrees, and has not just leapt. */
-    static boolean isSure(ClusterClock time) {
-        ClusterView.ClockView clock = time.view();
-        return time.earliestMillis() > 0 && clock.undecidedMillis() == 0 && clock.leapMillis() == 0;
     }
 
     /** Returns the time from which the group may expire; 0 while it has members. */
@@ -66,7 +59,7 @@ final class Expiry {
 
     private Optional<Command> decide(Group group) {
         if (!isDated(group)) {
-            return isSure(time) ? Optional.of(new Command.Touch(group.name())) : Optional.empty();
+            return time.isSure() ? Optional.of(new Command.Touch(group.name())) : Optional.empty();
         }
         return time.earliestMillis() >= dueMillis(group)
                 ? Optional.of(new Command.Expire(group.name(), group.usedMillis()))

@@ -51,7 +51,7 @@ public record GroupCoordinatorType(ReplicaContext node, GroupSettings settings, 
     public Payload entry(GroupStateMachine machine, List<Payload> commands) {
         // The registry here may be behind that of an earlier leader.
         boolean isWide = machine.isWide() || node.features().isOn(Feature.KAFKA_GROUPS);
-        return CommandCodec.entry(isWide, Expiry.isSure(node.time()), commands);
+        return CommandCodec.entry(isWide, node.time().isSure(), commands);
     }
 
     /** With a registry that lacks a partition of the state, the leader would leave it out of assignments. */

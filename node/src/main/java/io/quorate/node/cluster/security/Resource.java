@@ -18,7 +18,7 @@ public record Resource(Kind kind, String name) {
         TOPIC,
         GROUP,
         CLUSTER,
-        /** A transactional id. Kafka's tools write rules for it. No action needs them. */
+        /** A transactional id. */
         TRANSACTION;
 
         /** Returns the name in lower case, as users write it. */

@@ -11,6 +11,7 @@ import static io.quorate.node.cluster.security.Operation.READ;
 import static io.quorate.node.cluster.security.Operation.WRITE;
 import static io.quorate.node.door.access.Right.group;
 import static io.quorate.node.door.access.Right.topic;
+import static io.quorate.node.door.access.Right.transaction;
 
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.cluster.security.Operation;
@@ -50,6 +51,7 @@ public final class Actions {
     public static final Action LIST_TOPICS = anyUser("ListTopics");
     public static final Action LIST_GROUPS = anyUser("ListGroups");
 
+    public static final Action LIST_TRANSACTIONS = anyUser("ListTransactions");
     /** The stream of a member keeps needing the rights of its {@link #join}. */
     public static final Action HEARTBEAT = anyUser("Join").lasting();
 
@@ -241,6 +243,44 @@ public final class Actions {
 
     public static Action deleteGroup(String group) {
         return on("group", group, needs("DeleteGroup", group(DELETE, group)));
+    }
+
+    // ---- transactions
+
+    public static Action findTransactionCoordinator(String name) {
+        return needs("FindCoordinator", transaction(DESCRIBE, name));
+    }
+
+    public static Action initTransaction(String name) {
+        return needs("InitTransaction", transaction(WRITE, name));
+    }
+
+    public static Action enlist(String name, Stream<String> topics) {
+        return withTopics("AddPartitionsToTxn", transaction(WRITE, name), WRITE, topics);
+    }
+
+    /** For a commit of offsets in a transaction, and for its announcement, which names no topic. */
+    public static Action stageOffsets(String name, String group, Stream<String> topics) {
+        Action commit = commit(group, topics);
+        return action("Commit", caller -> Stream.concat(
+                        Stream.of(transaction(WRITE, name)), commit.rights.apply(caller).stream())
+                .toList());
+    }
+
+    public static Action endTransaction(String name) {
+        return needs("EndTransaction", transaction(WRITE, name));
+    }
+
+    public static Action describeTransaction(String name) {
+        return needs("DescribeTransaction", transaction(DESCRIBE, name));
+    }
+
+    public static Action abortTransaction(String name) {
+        return on("transaction", name, administrative("AbortTransaction"));
+    }
+
+    public static Action describeProducers(String topic) {
+        return needs("DescribeProducers", topic(READ, topic));
     }
 
     // ---- users

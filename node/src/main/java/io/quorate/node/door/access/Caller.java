@@ -404,6 +404,7 @@ public final class Caller {
         if (opening.charge() != Charge.CONNECTION) {
             return opening;
         }
+        // The second permit of an append names its transaction.
         String topic = right.resource().name();
         return (right.operation() == Operation.WRITE ? Actions.append(topic) : Actions.read(topic)).kind;
     }

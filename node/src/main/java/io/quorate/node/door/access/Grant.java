@@ -8,6 +8,8 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.Topology;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.api.TransactionDescription;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Rule;
@@ -157,6 +159,21 @@ public final class Grant {
 
     public Result<GroupApi> groups() {
         return node().groups().map(groups -> new VisibleGroups(groups, this));
+    }
+
+    /** Use {@link #visibleTransactions} and {@link #visibleTransaction} on the descriptions that it gives. */
+    public Result<TransactionApi> transactions() {
+        return node().transactions();
+    }
+
+    /** Leaves out the names that the caller may not describe, and the topics. */
+    public List<TransactionDescription> visibleTransactions(List<TransactionDescription> all) {
+        return show(all, VisibleParts::ofTransactions);
+    }
+
+    /** Leaves out the topics that the caller may not describe. */
+    public TransactionDescription visibleTransaction(TransactionDescription whole) {
+        return show(whole, VisibleParts::ofTransaction);
     }
 
     /** @param principal empty for all principals */

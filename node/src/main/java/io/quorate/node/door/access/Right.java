@@ -23,6 +23,10 @@ public record Right(Operation operation, Resource resource) {
         return new Right(operation, Resource.group(name));
     }
 
+    public static Right transaction(Operation operation, String name) {
+        return new Right(operation, new Resource(Resource.Kind.TRANSACTION, name));
+    }
+
     /** The name has not been validated yet, and appears on terminals. */
     Resource printable() {
         String name = resource.name();

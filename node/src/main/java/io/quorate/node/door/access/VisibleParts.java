@@ -3,11 +3,13 @@ package io.quorate.node.door.access;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupDescription.MemberView;
 import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TransactionDescription;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Rule;
@@ -127,6 +129,20 @@ final class VisibleParts {
                         .filter(rule -> rule.resource().name().isEmpty()
                                 || caller.may(new Right(Operation.DESCRIBE, rule.resource())))
                         .toList();
+    }
+
+    static List<TransactionDescription> ofTransactions(List<TransactionDescription> all, Viewer viewer) {
+        return all.stream()
+                .filter(each -> viewer.sees(Right.transaction(Operation.DESCRIBE, each.name())))
+                .map(each -> ofTransaction(each, viewer))
+                .toList();
+    }
+
+    static TransactionDescription ofTransaction(TransactionDescription all, Viewer viewer) {
+        return all.withParticipants(all.participants().stream()
+                .filter(partition -> partition.topic().equals(GroupApi.TOPIC)
+                        || viewer.sees(Right.topic(Operation.DESCRIBE, partition.topic())))
+                .toList());
     }
 
     private static <T> List<T> keep(List<T> all, Function<T, String> topicOf, Viewer viewer) {

@@ -14,9 +14,11 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.access.Permit;
+import io.quorate.node.door.access.Right;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
@@ -81,6 +83,9 @@ public final class AppendSession {
     private final Tenant tenant;
     private final Permit permit;
     private final TopicPartition partition;
+    // Both are null outside of transactions.
+    private final @Nullable TransactionRef transaction;
+    private final @Nullable Permit transactionPermit;
     private final Outlet outlet;
 
     /** Batches that arrived while the session was opening. */
@@ -112,19 +117,39 @@ public final class AppendSession {
     /** Results that the outlet has got and still holds. */
     private int unsentResults;
 
-    AppendSession(Streams streams, Caller caller, TopicPartition partition, Outlet outlet) {
+    AppendSession(
+            Streams streams,
+            Caller caller,
+            TopicPartition partition,
+            @Nullable TransactionRef transaction,
+            Outlet outlet) {
         this.streams = streams;
         this.tenant = caller.tenant();
         this.permit = new Permit(caller, this::drainThenRefuse, () -> unansweredBatches + unsentResults > 0);
         this.partition = partition;
+        this.transaction = transaction;
+        this.transactionPermit = transaction == null ? null : new Permit(caller, this::drainThenRefuse, () -> false);
         this.outlet = outlet;
     }
 
     void open(OptionalLong generation, Runnable releaseLane) {
         this.releaseLane = releaseLane;
+        if (transaction == null || transactionPermit == null) {
+            openPartition(generation);
+        } else {
+            transactionPermit.request(
+                    Right.transaction(Operation.WRITE, transaction.name()),
+                    Streams.unlessRefused(this::refuse, () -> openPartition(generation)));
+        }
+    }
+
+    private void openPartition(OptionalLong generation) {
         streams.whenAllowed(permit, Operation.WRITE, partition, SessionToken.EMPTY, this::refuse, () -> {
             if (state == State.OPENING) {
-                streams.api().openAppend(partition, generation).ifOkOrElse(this::onOpened, this::refuse);
+                Result<AppendTarget> opened = transaction == null
+                        ? streams.api().openAppend(partition, generation)
+                        : streams.api().openAppend(partition, generation, transaction);
+                opened.ifOkOrElse(this::onOpened, this::refuse);
             }
         });
     }
@@ -345,6 +370,9 @@ public final class AppendSession {
         state = State.ENDED;
         releaseLane.run();
         permit.release();
+        if (transactionPermit != null) {
+            transactionPermit.release();
+        }
         for (Early dropped : early) {
             traceRefusal(dropped.trace(), finalRefusal);
             streams.waiting.giveBack(waitingBytes(dropped.batch()));

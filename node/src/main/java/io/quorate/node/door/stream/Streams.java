@@ -10,6 +10,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.access.Permit;
@@ -54,7 +55,17 @@ public final class Streams {
 
     public AppendSession openAppend(
             Caller caller, TopicPartition partition, OptionalLong generation, AppendSession.Outlet outlet) {
-        AppendSession session = new AppendSession(this, caller, partition, outlet);
+        return openAppend(caller, partition, generation, Optional.empty(), outlet);
+    }
+
+    /** Like the other one, for batches that may belong to a transaction. The caller needs the right to write its name. */
+    public AppendSession openAppend(
+            Caller caller,
+            TopicPartition partition,
+            OptionalLong generation,
+            Optional<TransactionRef> transaction,
+            AppendSession.Outlet outlet) {
+        AppendSession session = new AppendSession(this, caller, partition, transaction.orElse(null), outlet);
         // A single append is a request, and ends with its answer. The limits of bytes count it.
         Result<Runnable> lane = caller.isSingleAppend() ? OpenStreams.UNCOUNTED : open.enter(caller, outlet);
         lane.ifOkOrElse(release -> session.open(generation, release), session::refuse);

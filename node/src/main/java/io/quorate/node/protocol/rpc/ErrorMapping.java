@@ -217,14 +217,21 @@ public final class ErrorMapping {
                     INVALID_SESSION,
                     HISTORY_CHANGED,
                     DELETES_MISSED,
+                    INVALID_TRANSACTION_STATE,
                     UNKNOWN_MEMBER,
                     MEMBER_FENCED,
                     NOT_OWNER,
                     GROUP_NOT_EMPTY,
                     GROUP_CONFLICT -> Status.Code.FAILED_PRECONDITION;
-            case NO_LEADER, LEADERSHIP_LOST, SHUTTING_DOWN, REPLICA_FAILED, NO_QUORUM -> Status.Code.UNAVAILABLE;
-            case OUT_OF_SEQUENCE, OFFSET_CONFLICT, REBALANCING -> Status.Code.ABORTED;
-            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, TOPIC_RECREATED, UNKNOWN_NODE, UNKNOWN_GROUP ->
+            case NO_LEADER,
+                    LEADERSHIP_LOST,
+                    SHUTTING_DOWN,
+                    REPLICA_FAILED,
+                    NO_QUORUM,
+                    TRANSACTION_PENDING,
+                    OLD_CONNECTION -> Status.Code.UNAVAILABLE;
+            case OUT_OF_SEQUENCE, OFFSET_CONFLICT, REBALANCING, TRANSACTION_ABORTED -> Status.Code.ABORTED;
+            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, TOPIC_RECREATED, UNKNOWN_NODE, UNKNOWN_GROUP, UNKNOWN_TRANSACTION ->
                 Status.Code.NOT_FOUND;
             case TOPIC_EXISTS -> Status.Code.ALREADY_EXISTS;
             case INVALID_ARGUMENT, RECORD_TOO_LARGE, CORRUPT_BATCH -> Status.Code.INVALID_ARGUMENT;

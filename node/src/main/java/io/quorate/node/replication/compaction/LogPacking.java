@@ -14,32 +14,47 @@ import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.sweep.PackLimits;
 import io.quorate.node.replication.sweep.PackStep;
 import io.quorate.node.replication.sweep.Step;
+import io.quorate.node.replication.transaction.Outcomes;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Packs the log up to a snapshot, and puts that snapshot into the base. One thread at a time. */
-final class LogPacking implements Step {
+final class LogPacking implements Step, PackStep.Source {
     private final LogStore store;
     private final PackStep packs;
     private final EntryId last;
     private final BaseFile snapshot;
+    private final Outcomes outcomes;
 
-    private LogPacking(LogStore store, Shelf shelf, StepName name, long fromOffset, Snapshot end, PackLimits limits) {
+    private Predicate<StoredBatch> abortedOfLastRead = batch -> false;
+
+    private LogPacking(
+            LogStore store,
+            Outcomes outcomes,
+            Shelf shelf,
+            StepName name,
+            long fromOffset,
+            Snapshot end,
+            PackLimits limits) {
+        this.outcomes = outcomes;
         this.store = store;
         this.last = end.last();
         this.snapshot = Base.putSnapshot(shelf, name, end);
-        this.packs = new PackStep(shelf, name, this::read, fromOffset, end.nextOffset(), limits);
+        this.packs = new PackStep(shelf, name, this, fromOffset, end.nextOffset(), limits);
     }
 
     /**
      * Takes as many segments as fit into one pack, and more if a snapshot was skipped. Blocks.
      *
+     * @param segments they end at or below the stable offset
      * @return empty if none of the segments ends with a snapshot
      */
     static Optional<Step> begin(
             LogStore store,
+            Outcomes outcomes,
             Shelf shelf,
             StepName name,
             long fromOffset,
@@ -55,7 +70,7 @@ final class LogPacking implements Step {
             Optional<Snapshot> end = store.snapshotUpTo(endOffset)
                     .filter(found -> found.nextOffset() > fromOffset && found.nextOffset() <= endOffset);
             if (end.isPresent()) {
-                return Optional.of(new LogPacking(store, shelf, name, fromOffset, end.get(), limits));
+                return Optional.of(new LogPacking(store, outcomes, shelf, name, fromOffset, end.get(), limits));
             }
         }
         return Optional.empty();
@@ -70,14 +85,22 @@ final class LogPacking implements Step {
             LogStore store, Shelf shelf, StepName name, long leastFloor, long lowWatermark, PackLimits limits) {
         return store.snapshotUpTo(lowWatermark)
                 .filter(end -> end.nextOffset() >= leastFloor && end.nextOffset() <= lowWatermark)
-                .map(end -> new LogPacking(store, shelf, name, end.nextOffset(), end, limits));
+                .map(end -> new LogPacking(store, Outcomes.NONE, shelf, name, end.nextOffset(), end, limits));
     }
 
-    private List<StoredBatch> read(long offset, int maxBytes) {
-        return store.read(store.indexOfOffset(offset), last.index(), maxBytes).stream()
+    @Override
+    public List<StoredBatch> read(long offset, int maxBytes) {
+        List<StoredBatch> batches = store.read(store.indexOfOffset(offset), last.index(), maxBytes).stream()
                 .filter(entry -> entry.type() == EntryType.RECORDS)
                 .map(PartitionLog::batchOf)
                 .toList();
+        abortedOfLastRead = outcomes.abortedAmong(batches);
+        return batches;
+    }
+
+    @Override
+    public boolean isAborted(StoredBatch batch) {
+        return abortedOfLastRead.test(batch);
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.sweep.Step;
 import io.quorate.node.replication.sweep.Sweep;
+import io.quorate.node.replication.transaction.Outcomes;
 import io.quorate.node.time.ClusterClock;
 import java.util.List;
 import java.util.Optional;
@@ -187,8 +188,16 @@ final class Steps {
 
     private Optional<Runnable> nextInRound(Schedule schedule, Manifest manifest) {
         long from = Math.max(manifest.floor(), replica.lowWatermark());
-        List<SegmentInfo> segments = schedule.packable(
-                replica.store().segments(), from, replica.upkeep().snapshotIndex());
+        long stable = partition.log().stableOffset();
+        List<SegmentInfo> segments =
+                schedule
+                        .packable(
+                                replica.store().segments(),
+                                from,
+                                replica.upkeep().snapshotIndex())
+                        .stream()
+                        .takeWhile(segment -> segment.nextOffset() <= stable)
+                        .toList();
         boolean isPacking = !segments.isEmpty() && (packUntil < 0 || from < packUntil);
         long segmentBytes = segments.stream().mapToLong(SegmentInfo::bytes).sum();
         boolean canPack = !segments.isEmpty() && hasRow(manifest) && hasRoom(segmentBytes);
@@ -262,10 +271,11 @@ final class Steps {
             packUntil = segments.get(segments.size() - 1).nextOffset();
         }
         replica.upkeep().pin(from);
+        Outcomes outcomes = partition.log().outcomesFrom(from);
         start(
                 name -> new StepRun.Plan(
                         name,
-                        store -> LogPacking.begin(store, local.shelf(), name, from, segments, node.limits),
+                        store -> LogPacking.begin(store, outcomes, local.shelf(), name, from, segments, node.limits),
                         this::noted,
                         false),
                 outcome -> {

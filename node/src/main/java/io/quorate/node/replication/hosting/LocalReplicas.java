@@ -20,6 +20,8 @@ import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.replication.transaction.TransactionCoordinators;
+import io.quorate.node.replication.transaction.TransactionEnd;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.InvariantViolation;
 import io.quorate.raft.Membership;
@@ -31,6 +33,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -39,6 +42,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -98,6 +102,9 @@ public final class LocalReplicas {
     private int openingOrClosing;
 
     private PartitionLog.Maker partitionLogs = PartitionLog::new;
+    /** Null until it is registered. */
+    private @Nullable TransactionCoordinators coordinators;
+
     private boolean stopped;
     private boolean isRegistryCurrent;
     private boolean recycling = true;
@@ -138,6 +145,16 @@ public final class LocalReplicas {
     }
 
     /** Says how a leader makes sure of its topic's settings before it compacts. */
+    /** Call it before the first log of a partition is open. */
+    public void askAboutTransactions(TransactionCoordinators asked) {
+        coordinators = asked;
+    }
+
+    /** Proposes the end of a transaction if this node leads the partition, and answers when it is applied. */
+    public void endTransaction(GroupName name, TransactionEnd end, Consumer<Result<Boolean>> answer) {
+        find(name).orRefuse(answer, found -> found.run(partition -> partition.endTransaction(end, answer)));
+    }
+
     public void checkSettingsWith(Compactor.Registry registry) {
         compactor.checkSettingsWith(registry);
     }
@@ -299,7 +316,8 @@ public final class LocalReplicas {
         }
         TopicSettings settings = slot.wanted.settings();
         return new HostedPartition(
-                new PartitionReplica(context, name, log, cores, partitionLogs, settings),
+                new PartitionReplica(
+                        context, name, log, cores, partitionLogs, Objects.requireNonNull(coordinators), settings),
                 compactor,
                 base,
                 settings,

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * Finds the latest values of keys in one partition. Event loop only; the read thread reads and decodes.
  *
  * <ol>
- *   <li>The {@linkplain LogKeys index} of the log above the floor catches up with the end of the log. So appends cost
+ *   <li>The {@linkplain LogKeys index} of the log above the floor catches up with the stable offset. So appends cost
  *       nothing until somebody looks up a key.
  *   <li>If the index has the key's hash, that record is read, and its key is compared.
  *   <li>If that record has another key, or the index has left keys out, the rest of the log is searched.
@@ -121,7 +121,7 @@ final class ValueLookup {
                 continue;
             }
             renewIndex();
-            if (index.nextOffset() < Math.min(waiting.element().fresh.highWatermark(), log.endOffset())) {
+            if (index.nextOffset() < Math.min(waiting.element().fresh.stableOffset(), log.stableOffset())) {
                 extendIndex();
                 return;
             }
@@ -153,7 +153,10 @@ final class ValueLookup {
     }
 
     private void renewIndex() {
-        if (indexedLog != log.replacements() || firstInLog() > index.nextOffset()) {
+        if (indexedLog != log.replacements()
+                || firstInLog() > index.nextOffset()
+                // After an accepted loss, the leader may have reopened a transaction.
+                || index.nextOffset() > Math.max(firstInLog(), log.stableOffset())) {
             indexedLog = log.replacements();
             dropIndex();
         }
@@ -165,7 +168,7 @@ final class ValueLookup {
         }
         LogKeys extended = index;
         long from = index.nextOffset();
-        indexing = log.scan(from, PartitionLog.CHUNK_BYTES, step, chunk -> hash(chunk, from), scanned -> {
+        indexing = log.scanCommitted(from, PartitionLog.CHUNK_BYTES, step, chunk -> hash(chunk, from), scanned -> {
             indexing = false;
             scanned.ifOkOrElse(hashes -> add(extended, hashes), this::refuseWaiting);
             step();
@@ -234,7 +237,7 @@ final class ValueLookup {
 
     private boolean readAt(long offset, Lookup lookup) {
         long firstOffset = firstInLog();
-        return log.scan(
+        return log.scanCommitted(
                 offset, 0, step, chunk -> search(chunk, offset, offset + 1, lookup.key), then(lookup, searched -> {
                     if (searched.match().isPresent()) {
                         answer(lookup, searched.match());
@@ -262,7 +265,7 @@ final class ValueLookup {
     private boolean search(Lookup lookup) {
         long from = lookup.searchOffset;
         long end = lookup.endOffset;
-        return log.scan(
+        return log.scanCommitted(
                 from,
                 PartitionLog.CHUNK_BYTES,
                 step,

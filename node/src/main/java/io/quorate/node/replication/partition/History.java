@@ -152,8 +152,21 @@ final class History {
         return partition.machine().appliedTerm();
     }
 
-    /** Answers with the offset to go on from, or with nothing if the log has what the reader has seen. */
-    void compare(long offset, long generation, Consumer<Result<OptionalLong>> answer) {
+    /**
+     * Answers with the offset to go on from, or with nothing if the log has what the reader has seen.
+     *
+     * @param committed whether the reader has seen only committed records. A break may then have lost just their commit
+     */
+    void compare(long offset, long generation, boolean committed, Consumer<Result<OptionalLong>> answer) {
+        long unstable = committed ? partition.machine().transactions().unstableAfter(generation) : Long.MAX_VALUE;
+        compare(
+                offset,
+                generation,
+                changed -> answer.accept(
+                        changed.flatMap(next -> unstable < next.orElse(offset) ? changedAt(unstable) : changed)));
+    }
+
+    private void compare(long offset, long generation, Consumer<Result<OptionalLong>> answer) {
         compareWithBreaks(offset, generation, changed -> {
             if (changed instanceof Result.Ok<OptionalLong> ok) {
                 // The manifest knows no elections, but the packed batches may show that one came earlier.

@@ -57,6 +57,7 @@ final class LogReader implements ReadSession {
     private final PartitionLog log;
     private final ReadSpec spec;
     private final ReadSink sink;
+    private final boolean committed;
     private final Runnable resume = this::resume;
     private State state = State.NEW;
     private Place next = new Place(0);
@@ -71,6 +72,7 @@ final class LogReader implements ReadSession {
     private long remainingRecords;
 
     private long toldHighWatermark = -1;
+    private long toldEndOffset = -1;
     private long takenBytes;
 
     /** Estimated size of the next chunk from the disk. */
@@ -100,6 +102,7 @@ final class LogReader implements ReadSession {
         this.log = partition.log();
         this.spec = spec;
         this.sink = sink;
+        this.committed = spec.freshness().committed();
     }
 
     /** Sets the start and end of the read from the current marks. Returns a refusal if the start is out of range. */
@@ -122,7 +125,7 @@ final class LogReader implements ReadSession {
         untilOffset = bound;
         if (!spec.follow()) {
             // A read that does not follow ends where the log ends now, even if writers never pause.
-            bound = Math.min(bound, log.endOffset());
+            bound = Math.min(bound, visibleEnd());
         }
         next = new Place(startOffset);
         endOffset = bound;
@@ -143,7 +146,11 @@ final class LogReader implements ReadSession {
         if (from instanceof ReadSpec.From.Offset at) {
             return at.offset();
         }
-        return from instanceof ReadSpec.From.Earliest ? log.startOffset() : log.endOffset();
+        return from instanceof ReadSpec.From.Earliest ? log.startOffset() : visibleEnd();
+    }
+
+    private long visibleEnd() {
+        return committed ? log.stableOffset() : log.endOffset();
     }
 
     /** Renews the proof in time, and ends the read when the proof has run out. */
@@ -181,6 +188,7 @@ final class LogReader implements ReadSession {
             refuseAsStale();
         } else {
             toldHighWatermark = marks.highWatermark();
+            toldEndOffset = marks.endOffset(committed);
             tell(() -> response.accept(marks));
         }
     }
@@ -209,7 +217,7 @@ final class LogReader implements ReadSession {
             refuse(PartitionRefusals.trimmed(partition.name(), next.offset(), lowWatermark));
         } else if (next.offset() >= endOffset || remainingRecords <= 0) {
             end();
-        } else if (next.offset() >= log.endOffset()) {
+        } else if (next.offset() >= visibleEnd()) {
             await();
         } else {
             readChunk();
@@ -219,11 +227,11 @@ final class LogReader implements ReadSession {
     private void readChunk() {
         // The base lacks the records that later ones below its floor have replaced. A table is whole only with those.
         endOffset = Math.max(endOffset, Math.min(untilOffset, log.floor()));
-        Chunk recent = log.readAtOnce(next, chunkBytes());
+        Chunk recent = log.readAtOnce(next, chunkBytes(), committed);
         if (recent != null) {
             handOverIfThereIsRoom(recent);
         } else if (hasRoomFor(Math.max(expectedBytes, chunkBytes()))) {
-            busy = log.read(next, chunkBytes(), resume, this::onRead);
+            busy = log.read(next, chunkBytes(), committed, resume, this::onRead);
         }
     }
 
@@ -279,7 +287,9 @@ final class LogReader implements ReadSession {
 
     private void handOver(Chunk chunk) {
         long from = next.offset();
-        List<StoredBatch> all = chunk.batches();
+        List<StoredBatch> all = committed && partition.machine().transactions().hasBreaks()
+                ? chunk.batches().stream().map(this::withToldGeneration).toList()
+                : chunk.batches();
         int count = 0;
         while (count < all.size() && remainingRecords > 0 && all.get(count).baseOffset() < endOffset) {
             remainingRecords -= all.get(count++).recordsFrom(from);
@@ -290,15 +300,30 @@ final class LogReader implements ReadSession {
         long reached = Math.min(next.offset(), endOffset);
         if (reached > from) {
             List<StoredBatch> batches = count == all.size() ? all : List.copyOf(all.subList(0, count));
-            boolean endsInHole =
-                    count < all.size() && (count == 0 || all.get(count - 1).nextOffset() < reached);
+            boolean endsInHole = count == 0 || all.get(count - 1).nextOffset() < reached;
             // The log reaches this far in the generation of the next record, on whichever side of a break that is.
-            long generation = endsInHole ? all.get(count).generation() : 0;
+            long following = count < all.size() ? all.get(count).generation() : chunk.abortedGeneration();
+            long generation = endsInHole && following > 0 ? toldGeneration(reached - 1, following) : 0;
             Sweep sweep = chunk.sweep();
             respond(marks -> sink.onSlice(
                     new Slice(batches, reached, generation, marks.withSweep(sweep.sweptOffset(), sweep.horizon()))));
         }
         loop.execute(resume);
+    }
+
+    /** See {@link TransactionTable#generationAt}. */
+    private long toldGeneration(long offset, long appendedIn) {
+        return committed ? partition.machine().transactions().generationAt(offset, appendedIn) : appendedIn;
+    }
+
+    private StoredBatch withToldGeneration(StoredBatch batch) {
+        return new StoredBatch(
+                batch.baseOffset(),
+                batch.nextOffset(),
+                batch.recordCount(),
+                toldGeneration(batch.baseOffset(), batch.generation()),
+                batch.appendTimeMillis(),
+                batch.payload());
     }
 
     /**
@@ -310,7 +335,7 @@ final class LogReader implements ReadSession {
             reads.awaitMore(this);
         }
         hasRoomFor(0);
-        if (partition.machine().nextOffset() != toldHighWatermark) {
+        if (partition.machine().nextOffset() != toldHighWatermark || (committed && visibleEnd() != toldEndOffset)) {
             respond(sink::onCaughtUp);
         }
     }

@@ -5,10 +5,12 @@ import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.AppendTrace;
 import io.quorate.node.api.Budget;
+import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskSpace;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides on each append to a partition: proposes it, answers it as a duplicate, holds it during a change of leader, or
@@ -45,6 +48,7 @@ final class PartitionAppends {
     private final PartitionStateMachine machine;
     private final AppendQueue queue;
     private final RetryCheck retries;
+    private final PartitionTransactions transactions;
     private final HeldAppends held = new HeldAppends();
 
     private TopicSettings settings;
@@ -74,6 +78,7 @@ final class PartitionAppends {
         this.machine = partition.machine();
         this.queue = new AppendQueue(machine.producers(), budget);
         this.retries = new RetryCheck(partition);
+        this.transactions = partition.transactions();
         configure(settings);
     }
 
@@ -87,8 +92,9 @@ final class PartitionAppends {
      * entries of earlier leaders, which is faster than a retry by the client.
      *
      * @param generation the generation that the client expects; an outdated one is refused as FENCED
+     * @param transaction null for batches outside of transactions
      */
-    Result<AppendTarget> open(OptionalLong generation) {
+    Result<AppendTarget> open(OptionalLong generation, @Nullable TransactionRef transaction) {
         long current = replica.core().term();
         if (generation.isPresent() && isOver(generation.getAsLong())) {
             return new Result.Refused<>(PartitionRefusals.fenced(name, generation.getAsLong(), current));
@@ -99,7 +105,7 @@ final class PartitionAppends {
         }
         return refusal.isPresent()
                 ? new Result.Refused<>(refusal.get())
-                : new Result.Ok<>(new Session(current, machine.nextOffset(), new AppendQueue.Sender()));
+                : new Result.Ok<>(new Session(current, machine.nextOffset(), transaction));
     }
 
     /**
@@ -115,12 +121,16 @@ final class PartitionAppends {
     private final class Session implements AppendTarget {
         private final long generation;
         private final long nextOffset;
-        private final AppendQueue.Sender sender;
+        private final AppendQueue.Sender sender = new AppendQueue.Sender();
+        // Both are null outside of transactions.
+        private final @Nullable TransactionRef transaction;
+        private final PartitionTransactions.@Nullable Gate gate;
 
-        Session(long generation, long nextOffset, AppendQueue.Sender sender) {
+        Session(long generation, long nextOffset, @Nullable TransactionRef transaction) {
             this.generation = generation;
             this.nextOffset = nextOffset;
-            this.sender = sender;
+            this.transaction = transaction;
+            this.gate = transaction == null ? null : transactions.new Gate(transaction, generation);
         }
 
         @Override
@@ -157,13 +167,19 @@ final class PartitionAppends {
                 AppendListener listener) {
             // A bug in here must fail this replica, not the caller.
             replica.run(() -> {
-                Runnable decide =
-                        () -> decide(generation, sender, batch, verified, triedSince, expectedNextOffset, listener);
+                Runnable decide = () -> decide(this, batch, verified, triedSince, expectedNextOffset, listener);
+                Runnable offer = gate == null ? decide : through(gate, batch, decide, listener);
                 boolean early = isRecovering(generation) || isBetweenLeaders();
-                if (!early || !held.hold(batch.size(), decide)) {
-                    decide.run();
+                if (!early || !held.hold(batch.size(), offer)) {
+                    offer.run();
                 }
             });
+        }
+
+        private Runnable through(
+                PartitionTransactions.Gate gate, Payload batch, Runnable decide, AppendListener listener) {
+            Consumer<Refusal> refuse = refusal -> queue.addRefusal(sender, listener, refusal);
+            return () -> gate.offer(new PartitionTransactions.Batch(batch, decide, refuse));
         }
     }
 
@@ -181,13 +197,14 @@ final class PartitionAppends {
     }
 
     private void decide(
-            long generation,
-            AppendQueue.Sender sender,
+            Session session,
             Payload batch,
             boolean verified,
             OptionalLong triedSince,
             OptionalLong expectedNextOffset,
             AppendListener listener) {
+        long generation = session.generation;
+        AppendQueue.Sender sender = session.sender;
         Optional<Refusal> refusal = whyNotAdmitted(generation, batch, triedSince);
         if (refusal.isPresent()) {
             if (!replica.leads(generation) && !hasRedirectedWriters()) {
@@ -203,7 +220,13 @@ final class PartitionAppends {
             queue.addRefusal(sender, listener, PartitionRefusals.corrupt(invalid));
             return;
         }
-        ProducerVerdict verdict = queue.check(header, triedSince);
+        OpenTransaction open = transactions.openOf(header.producerId());
+        refusal = transactions.whyNotPartOf(open, session.transaction, header);
+        if (refusal.isPresent()) {
+            queue.addRefusal(sender, listener, refusal.get());
+            return;
+        }
+        ProducerVerdict verdict = open == null ? queue.check(header, triedSince) : checkWithin(open, header);
         // The log includes proposed entries. A batch that follows them is committed together with them, or never.
         long endOffset = replica.core().nextOffset();
         if (verdict instanceof ProducerVerdict.New) {
@@ -224,6 +247,14 @@ final class PartitionAppends {
         } else {
             queue.addRefusal(sender, listener, refusalFor(verdict, header));
         }
+    }
+
+    /** A batch from before the transaction may be aborted. To call a new one its duplicate would lose that one. */
+    private ProducerVerdict checkWithin(OpenTransaction open, BatchHeader header) {
+        ProducerVerdict verdict = queue.check(header, OptionalLong.of(open.firstOffset()));
+        return verdict instanceof ProducerVerdict.Duplicate duplicate && duplicate.baseOffset() < open.firstOffset()
+                ? new ProducerVerdict.OutOfSequence(queue.nextSequence(header))
+                : verdict;
     }
 
     private void answerRetry(

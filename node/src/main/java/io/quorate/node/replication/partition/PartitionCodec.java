@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.replication.group.FieldReader;
+import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.transaction.MarkerCodec;
+import io.quorate.node.replication.transaction.TransactionTable;
 import io.quorate.raft.log.Payload;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Encodes and decodes a partition's commands and snapshots. Integers are big-endian; docs/internals/formats.md has the
@@ -13,19 +19,23 @@ import java.nio.ByteBuffer;
  * <pre>
  *   command   version 1 (1) | kind 1: trim (1) | low-water mark (8) | first index to keep (8)
  *             version 1 (1) | kind 2: doubt (1) | first offset (8) | offset after the last (8)
+ *             version 1 (1) | kind 3: marker (1) | see {@link MarkerCodec}
  *   state     version 1 (1) | low-water mark (8) | first index to keep (8) | number of producers (4)
  *             then each producer, the one that appended least recently first:
  *             producer id (8) | epoch (4) | number of ranges (4) | ranges: first sequence, count, base offset (24 each)
  *             version 2, only after a doubt: the same, and then the two offsets of the doubt (16)
  *             version 3, only with idempotency keys: as version 2, and then the number of keys (4) and each as a producer
+ *             version 4, only after a marker: as version 3, and then the transactions; see {@link MarkerCodec}
  * </pre>
  */
 final class PartitionCodec {
     private static final byte VERSION = 1;
     private static final byte TRIM = 1;
     private static final byte DOUBT = 2;
+    private static final byte MARKER = 3;
     private static final byte VERSION_WITH_DOUBT = 2;
     private static final byte VERSION_WITH_KEYS = 3;
+    private static final byte VERSION_WITH_TRANSACTIONS = 4;
     private static final int DOUBT_BYTES = 2 * Long.BYTES;
     private static final int COMMAND_BYTES = 2 + 2 * Long.BYTES;
     private static final int STATE_BYTES = 1 + 2 * Long.BYTES;
@@ -39,6 +49,11 @@ final class PartitionCodec {
         return switch (command.kind()) {
             case TRIM -> encode(TRIM, ((Trim) command).lowWatermark(), ((Trim) command).keepFromIndex());
             case DOUBT -> encode(DOUBT, ((Doubt) command).fromOffset(), ((Doubt) command).toOffset());
+            case MARKER -> {
+                FieldWriter out = new FieldWriter().number(VERSION).number(MARKER);
+                MarkerCodec.write(out, ((MarkerCommand) command).marker());
+                yield out.toPayload();
+            }
         };
     }
 
@@ -54,14 +69,30 @@ final class PartitionCodec {
     /** @throws UnreadableLogException if this release does not know the command */
     static PartitionCommand decodeCommand(Payload payload) {
         ByteBuffer bytes = bytesOf(payload);
-        if (bytes.remaining() != COMMAND_BYTES || bytes.get() != VERSION) {
+        if (bytes.remaining() < 2 || bytes.get() != VERSION) {
             throw unknownCommand(payload);
         }
-        return switch (bytes.get()) {
+        byte kind = bytes.get();
+        if (kind == MARKER) {
+            return new MarkerCommand(readRest(bytes, MarkerCodec::readMarker));
+        }
+        if (payload.size() != COMMAND_BYTES) {
+            throw unknownCommand(payload);
+        }
+        return switch (kind) {
             case TRIM -> new Trim(bytes.getLong(), bytes.getLong());
             case DOUBT -> new Doubt(bytes.getLong(), bytes.getLong());
             default -> throw unknownCommand(payload);
         };
+    }
+
+    private static <T> T readRest(ByteBuffer bytes, Function<FieldReader, T> reader) {
+        FieldReader in = new FieldReader(
+                Payload.wrap(bytes.array(), bytes.position(), bytes.remaining()), "a partition's transaction");
+        bytes.position(bytes.limit());
+        T value = reader.apply(in);
+        in.expectEnd();
+        return value;
     }
 
     private static UnreadableLogException unknownCommand(Payload payload) {
@@ -69,9 +100,9 @@ final class PartitionCodec {
                 + " bytes that this release does not know; a newer one wrote it");
     }
 
-    static Payload encode(Trim begin, ProducerTable.View producers) {
+    static Payload encode(Trim begin, ProducerTable.View producers, Optional<TransactionTable.State> transactions) {
         ProducerTable.View keys = producers.keys();
-        boolean hasKeys = keys.size() > 0;
+        boolean hasKeys = keys.size() > 0 || transactions.isPresent();
         boolean hasDoubt = hasKeys || !producers.doubt().equals(Doubt.NONE);
         ByteBuffer bytes = ByteBuffer.allocate(
                         STATE_BYTES + sizeOf(producers) + (hasDoubt ? DOUBT_BYTES : 0) + (hasKeys ? sizeOf(keys) : 0))
@@ -86,7 +117,13 @@ final class PartitionCodec {
         if (hasKeys) {
             write(keys, bytes);
         }
-        return Payload.wrap(bytes.array());
+        if (transactions.isEmpty()) {
+            return Payload.wrap(bytes.array());
+        }
+        FieldWriter out = new FieldWriter()
+                .fields(Payload.wrap(bytes.put(0, VERSION_WITH_TRANSACTIONS).array()));
+        MarkerCodec.write(out, transactions.get());
+        return out.toPayload();
     }
 
     private static int sizeOf(ProducerTable.View producers) {
@@ -106,23 +143,24 @@ final class PartitionCodec {
     }
 
     /**
-     * Reads the output of {@link #encode(Trim, ProducerTable.View)}, and adds its producers to an empty table.
+     * Reads the output of {@link #encode(Trim, ProducerTable.View, Optional)} into the tables. That of the producers
+     * must be empty.
      *
      * @throws UnreadableLogException if the bytes are malformed or come from a newer release
      */
-    static Trim decodeState(Payload payload, ProducerTable producers) {
+    static Trim decodeState(Payload payload, ProducerTable producers, TransactionTable transactions) {
         try {
-            return read(payload, producers);
+            return read(payload, producers, transactions);
         } catch (IllegalArgumentException unreadable) {
             throw new UnreadableLogException(unreadable);
         }
     }
 
-    private static Trim read(Payload payload, ProducerTable producers) {
+    private static Trim read(Payload payload, ProducerTable producers, TransactionTable transactions) {
         ByteBuffer bytes = bytesOf(payload);
         try {
             byte version = bytes.get();
-            if (version < VERSION || version > VERSION_WITH_KEYS) {
+            if (version < VERSION || version > VERSION_WITH_TRANSACTIONS) {
                 throw new IllegalArgumentException("partition state that a newer release wrote");
             }
             Trim begin = new Trim(bytes.getLong(), bytes.getLong());
@@ -130,9 +168,13 @@ final class PartitionCodec {
             if (version >= VERSION_WITH_DOUBT) {
                 producers.doubt(new Doubt(bytes.getLong(), bytes.getLong()));
             }
-            if (version == VERSION_WITH_KEYS) {
+            if (version >= VERSION_WITH_KEYS) {
                 restore(bytes, true, producers);
             }
+            transactions.restore(
+                    version == VERSION_WITH_TRANSACTIONS
+                            ? Optional.of(readRest(bytes, MarkerCodec::readState))
+                            : Optional.empty());
             if (bytes.hasRemaining()) {
                 throw new IllegalArgumentException(bytes.remaining() + " bytes too many in a partition's state");
             }

@@ -14,6 +14,10 @@ import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Manifest.Break;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.transaction.AbortedRange;
+import io.quorate.node.replication.transaction.Marker;
+import io.quorate.node.replication.transaction.Outcomes;
+import io.quorate.node.replication.transaction.TransactionTable;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.ParallelExecutor;
 import io.quorate.node.time.ClusterClock;
@@ -25,6 +29,7 @@ import io.quorate.wire.CodecUnavailableException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -32,6 +37,7 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -76,8 +82,31 @@ public class PartitionLog {
      * The batches up to the next place. The first one may start before the offset that was asked for.
      *
      * @param sizeBytes of all that was read for them
+     * @param abortedGeneration that of the last batch that was read, if it is left out as aborted; otherwise 0
      */
-    public record Chunk(List<StoredBatch> batches, Place next, long sizeBytes, Sweep sweep) {}
+    public record Chunk(List<StoredBatch> batches, Place next, long sizeBytes, Sweep sweep, long abortedGeneration) {
+        Chunk(List<StoredBatch> batches, Place next, long sizeBytes, Sweep sweep) {
+            this(batches, next, sizeBytes, sweep, 0);
+        }
+
+        /** The part that a committed reader gets. It may have to read pages. */
+        Chunk committedPart(Outcomes outcomes) {
+            long stable = outcomes.stableOffset();
+            List<StoredBatch> decided = next.offset() <= stable
+                    ? batches
+                    : batches.stream()
+                            .filter(batch -> batch.baseOffset() < stable)
+                            .toList();
+            Predicate<StoredBatch> isAborted = outcomes.abortedAmong(decided);
+            StoredBatch last = decided.isEmpty() ? null : decided.get(decided.size() - 1);
+            return new Chunk(
+                    decided.stream().filter(isAborted.negate()).toList(),
+                    next.offset() <= stable ? next : new Place(stable),
+                    sizeBytes,
+                    sweep,
+                    last != null && isAborted.test(last) ? last.generation() : 0);
+        }
+    }
 
     /** How far compaction had come when a chunk was read; see {@link io.quorate.node.api.Marks}. */
     public record Sweep(long sweptOffset, long horizon) {
@@ -159,6 +188,13 @@ public class PartitionLog {
         return machine.nextOffset();
     }
 
+    /** Committed readers end here; see {@link io.quorate.node.api.Marks#stableOffset}. */
+    public long stableOffset() {
+        long end = endOffset();
+        long stable = machine.transactions().stableOffset(end);
+        return stable >= end ? end : Math.min(end, Math.max(stable, Math.max(startOffset(), baseFloor())));
+    }
+
     /** The records below this offset are read from the base; 0 without one. */
     public final long baseFloor() {
         return replica.base().floor();
@@ -232,21 +268,28 @@ public class PartitionLog {
     /**
      * Returns a chunk if that needs no disk, and otherwise null.
      *
-     * @param from at or after the start, and before the end
+     * @param from at or after the start, and before the reader's end
+     * @param committed see {@link io.quorate.node.api.Freshness#committed}
      */
     @Nullable
-    Chunk readAtOnce(Place from, int maxBytes) {
-        List<LogEntry> recent = from.offset() < baseFloor() ? null : recentEntries(from, maxBytes);
-        return recent == null ? null : chunkOf(from, recent, this::visiblePart, sweep());
+    Chunk readAtOnce(Place from, int maxBytes, boolean committed) {
+        boolean filters = committed && needsFilter(from.offset());
+        boolean needsDisk = from.offset() < baseFloor() || (filters && hasPageOnDisk(from.offset()));
+        List<LogEntry> recent = needsDisk ? null : recentEntries(from, maxBytes);
+        if (recent == null) {
+            return null;
+        }
+        Chunk chunk = chunkOf(from, recent, this::visiblePart, sweep());
+        return filters ? chunk.committedPart(outcomesFrom(from.offset())) : chunk;
     }
 
     /** Reads a chunk in a turn. A shortage of files is no fault: after a pause, the answer has got no further. */
-    boolean read(Place from, int maxBytes, Runnable onTurn, Consumer<Result<Chunk>> answer) {
+    boolean read(Place from, int maxBytes, boolean committed, Runnable onTurn, Consumer<Result<Chunk>> answer) {
         Result<Chunk> nothing = new Result.Ok<>(new Chunk(List.of(), from, 0, sweep()));
         // After a trim of the whole base, the marks would deny the holes of its chunk.
         Consumer<Result<Chunk>> unlessTrimmed =
                 from.offset() < baseFloor() ? chunk -> answer.accept(hasPackedRecords() ? chunk : nothing) : answer;
-        return inTurn(onTurn, () -> start(from, maxBytes, this::visiblePart), Result.Ok::new, unlessTrimmed, fault -> {
+        return inTurn(onTurn, () -> start(from, maxBytes, committed), Result.Ok::new, unlessTrimmed, fault -> {
             if (fault instanceof ShortageException) {
                 replica.health().afterShortage(() -> answer.accept(nothing));
             } else {
@@ -265,6 +308,13 @@ public class PartitionLog {
     public <T> boolean scan(
             long offset, int maxBytes, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
         Supplier<Supplier<Chunk>> reading = () -> start(new Place(offset), maxBytes, this::visiblePart);
+        return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
+    }
+
+    /** Like {@link #scan}, for an offset below the stable offset. The chunk ends there, and has no aborted batch. */
+    public <T> boolean scanCommitted(
+            long offset, int maxBytes, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
+        Supplier<Supplier<Chunk>> reading = () -> start(new Place(offset), maxBytes, true);
         return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
     }
 
@@ -354,6 +404,15 @@ public class PartitionLog {
         }
     }
 
+    private Supplier<Chunk> start(Place from, int maxBytes, boolean committed) {
+        Supplier<Chunk> chunk = start(from, maxBytes, this::visiblePart);
+        if (!committed || !needsFilter(from.offset())) {
+            return chunk;
+        }
+        Outcomes outcomes = outcomesFrom(from.offset());
+        return () -> chunk.get().committedPart(outcomes);
+    }
+
     /** Below the floor the base is read even if the log still has the entries, so all replicas serve the same. */
     private Supplier<Chunk> start(Place from, int maxBytes, Visibility visible) {
         if (from.offset() < baseFloor()) {
@@ -419,6 +478,42 @@ public class PartitionLog {
             entries.add(entry);
         }
         return entries;
+    }
+
+    // ---- transactions
+
+    /** A base has neither open nor aborted records. */
+    private boolean needsFilter(long offset) {
+        return (machine.transactions().hasAborted() || stableOffset() < endOffset()) && offset >= baseFloor();
+    }
+
+    private boolean hasPageOnDisk(long offset) {
+        List<TransactionTable.Page> pages = machine.transactions().pagesAfter(offset);
+        return !pages.isEmpty() && pages.get(0).index() < replica.core().tailStart();
+    }
+
+    /** The outcomes of the records from an offset on, which the log must keep while they are used. */
+    public Outcomes outcomesFrom(long offset) {
+        List<TransactionTable.Page> pages = machine.transactions().pagesAfter(offset);
+        RaftCore core = replica.core();
+        // These may not be on the disk yet.
+        Map<Long, LogEntry> recent = new TreeMap<>();
+        for (int at = pages.size() - 1; at >= 0 && pages.get(at).index() >= core.tailStart(); at--) {
+            recent.put(pages.get(at).index(), core.tailEntry(pages.get(at).index()));
+        }
+        LogStore store = replica.store();
+        return new Outcomes(
+                stableOffset(),
+                machine.transactions().aborted(),
+                pages,
+                index -> rangesOf(Objects.requireNonNullElseGet(recent.get(index), () -> entry(store, index))));
+    }
+
+    /** An accepted loss may have replaced the page. */
+    private static List<AbortedRange> rangesOf(LogEntry page) {
+        return page.type() == EntryType.NO_OP
+                ? List.of()
+                : ((Marker.AbortPage) ((MarkerCommand) PartitionCodec.decodeCommand(page.payload())).marker()).ranges();
     }
 
     // ---- times

@@ -44,7 +44,12 @@ final class PartitionReads {
      * @param arrivedNanos the bound counts back from this time
      */
     private record Demand(
-            ReadConsistency consistency, Optional<Seen> seen, Offset from, long boundMillis, long arrivedNanos) {
+            ReadConsistency consistency,
+            boolean committed,
+            Optional<Seen> seen,
+            Offset from,
+            long boundMillis,
+            long arrivedNanos) {
         long sessionGeneration() {
             return seen.orElse(Seen.NOTHING).lastGeneration();
         }
@@ -96,8 +101,12 @@ final class PartitionReads {
                             .log()
                             .findOffset(
                                     appendTimeMillis,
-                                    found -> answer.accept(found.map(offset -> new FoundOffset(
-                                            offset, partition.marks().withStaleness(staleness)))));
+                                    found -> answer.accept(found.map(offset -> {
+                                        Marks marks = partition.marks().withStaleness(staleness);
+                                        return new FoundOffset(
+                                                freshness.committed() ? Math.min(offset, marks.stableOffset()) : offset,
+                                                marks);
+                                    })));
                 },
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
@@ -181,6 +190,7 @@ final class PartitionReads {
     private Demand demand(Freshness freshness, Offset from, long boundMillis) {
         return new Demand(
                 freshness.consistency(),
+                freshness.committed(),
                 freshness.session().seen(name.groupId()),
                 from,
                 boundMillis,
@@ -238,12 +248,16 @@ final class PartitionReads {
         };
     }
 
-    /** The start offset counts too: a replica that merely lags must not say that the offset does not exist. */
+    /**
+     * The start offset counts too: a replica that merely lags must not say that the offset does not exist. And a replica
+     * may have the records of the session's transaction, and still lack its end.
+     */
     private boolean coversSession(Demand demand) {
+        long end = partition.machine().nextOffset();
         return demand.seen()
                 .filter(seen -> partition.log().startOffset() >= seen.lowWatermark()
-                        && partition.machine().nextOffset()
-                                >= Math.max(seen.highWatermark(), demand.from().offset()))
+                        && end >= demand.from().offset()
+                        && (demand.committed() ? partition.log().stableOffset() : end) >= seen.highWatermark())
                 .isPresent();
     }
 
@@ -274,12 +288,14 @@ final class PartitionReads {
         Seen seen = demand.seen().orElse(Seen.NOTHING);
         Runnable compareSession = () -> compare(
                 new Offset(seen.highWatermark(), seen.lastGeneration()),
+                demand.committed(),
                 confirmed,
                 read,
                 next -> SessionRefusals.historyChanged(name.label(), seen.highWatermark()),
                 otherwise);
         compare(
                 from,
+                demand.committed(),
                 confirmed,
                 compareSession,
                 next -> PartitionRefusals.historyChanged(name, from.offset(), from.lastGeneration(), next),
@@ -287,7 +303,12 @@ final class PartitionReads {
     }
 
     private void compare(
-            Offset seen, boolean confirmed, Runnable same, LongFunction<Refusal> changed, Consumer<Refusal> otherwise) {
+            Offset seen,
+            boolean committed,
+            boolean confirmed,
+            Runnable same,
+            LongFunction<Refusal> changed,
+            Consumer<Refusal> otherwise) {
         if (!history.isInDoubt(seen.lastGeneration(), confirmed)) {
             same.run();
             return;
@@ -295,6 +316,7 @@ final class PartitionReads {
         history.compare(
                 seen.offset(),
                 seen.lastGeneration(),
+                committed,
                 found -> found.ifOkOrElse(
                         next -> next.ifPresentOrElse(
                                 offset -> otherwise.accept(changed.apply(offset)),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.ActiveProducer;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.AppendTrace;
 import io.quorate.node.api.Breaks;
@@ -9,6 +10,8 @@ import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.GenerationEnd;
 import io.quorate.node.api.Marks;
+import io.quorate.node.api.OpenTransaction;
+import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
@@ -16,6 +19,7 @@ import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupLog;
@@ -25,6 +29,8 @@ import io.quorate.node.replication.replica.Proposals;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.replication.replica.ReplicaListener;
+import io.quorate.node.replication.transaction.TransactionCoordinators;
+import io.quorate.node.replication.transaction.TransactionEnd;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
@@ -34,6 +40,7 @@ import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Message;
 import io.quorate.wire.BatchHeader;
 import io.quorate.wire.InvalidBatchException;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -54,6 +61,7 @@ public final class PartitionReplica implements ReplicaListener {
     private final Replica replica;
     private final PartitionLog records;
     private final Proposals<PartitionCommand> proposals;
+    private final PartitionTransactions transactions;
     private final PartitionAppends appends;
     private final PartitionReads reads;
     private final LogTrimmer trimmer;
@@ -75,6 +83,7 @@ public final class PartitionReplica implements ReplicaListener {
             GroupLog log,
             Function<GroupLog, RaftCore> cores,
             PartitionLog.Maker logs,
+            TransactionCoordinators coordinators,
             TopicSettings settings) {
         this.name = name;
         this.machine =
@@ -86,6 +95,7 @@ public final class PartitionReplica implements ReplicaListener {
         this.proposals = new Proposals<>(replica, this::whyOutOfService);
         ReplicaContext context = replica.context();
         this.space = context.disk().space();
+        this.transactions = new PartitionTransactions(this, coordinators);
         this.appends = new PartitionAppends(
                 context.loop(), context.time(), space, context.budget(), context.features(), this, settings);
         this.reads = new PartitionReads(context.loop(), context.disk(), context.locator(), this);
@@ -125,6 +135,10 @@ public final class PartitionReplica implements ReplicaListener {
         return proposals;
     }
 
+    PartitionTransactions transactions() {
+        return transactions;
+    }
+
     public ClusterView.GroupView view() {
         return replica.view(machine.nextOffset());
     }
@@ -147,6 +161,8 @@ public final class PartitionReplica implements ReplicaListener {
                 records.floor(),
                 records.sweptOffset(),
                 records.horizon(),
+                records.stableOffset(),
+                machine.transactions().hasAborted(),
                 OptionalLong.empty());
     }
 
@@ -166,6 +182,7 @@ public final class PartitionReplica implements ReplicaListener {
         if (!stopped) {
             replica.housekeep();
             replica.run(trimmer::housekeep);
+            replica.run(transactions::housekeep);
         }
     }
 
@@ -219,6 +236,7 @@ public final class PartitionReplica implements ReplicaListener {
         stopped = true;
         abandonTraced();
         appends.abandon(PartitionRefusals.leadershipLost(name, ledTerm));
+        transactions.abandon();
         appends.releaseHeld();
         proposals.abandon();
         reads.refuseAll(toReaders);
@@ -229,7 +247,11 @@ public final class PartitionReplica implements ReplicaListener {
 
     /** See {@link PartitionAppends#open}. */
     public Result<AppendTarget> openAppend(OptionalLong generation) {
-        return appends.open(generation);
+        return appends.open(generation, null);
+    }
+
+    public Result<AppendTarget> openAppend(OptionalLong generation, TransactionRef transaction) {
+        return appends.open(generation, transaction);
     }
 
     @Override
@@ -251,6 +273,24 @@ public final class PartitionReplica implements ReplicaListener {
             return Optional.of(PartitionRefusals.replicaFailed(name, replica.failure()));
         }
         return stopped ? Optional.of(PartitionRefusals.shuttingDown()) : Optional.empty();
+    }
+
+    // ---- transactions
+
+    /** See {@link PartitionTransactions#end}. */
+    public void endTransaction(TransactionEnd end, Consumer<Result<Boolean>> answer) {
+        transactions.end(end, answer);
+    }
+
+    /** By the applied state, the oldest first. */
+    public Collection<OpenTransaction> openTransactions() {
+        return machine.transactions().open();
+    }
+
+    public void describeProducers(Consumer<Result<List<ActiveProducer>>> answer) {
+        tail(
+                Freshness.of(ReadConsistency.LEADER),
+                confirmed -> answer.accept(confirmed.map(marks -> transactions.producers())));
     }
 
     // ---- traces
@@ -348,6 +388,7 @@ public final class PartitionReplica implements ReplicaListener {
         reportTraced();
         appends.onApplied(appliedIndex, ledTerm);
         proposals.answer();
+        transactions.onApplied();
         reads.onApplied();
     }
 
@@ -380,6 +421,7 @@ public final class PartitionReplica implements ReplicaListener {
         abandonTraced();
         appends.abandon(PartitionRefusals.leadershipLost(name, term));
         proposals.abandon();
+        transactions.abandon();
         appends.redirectHeld();
         reads.refuseLeaderReads(notLeading());
     }
@@ -391,6 +433,7 @@ public final class PartitionReplica implements ReplicaListener {
 
     @Override
     public void onFailed() {
+        transactions.abandon();
         appends.releaseHeld();
         reads.refuseAll(
                 replica.isQuarantined() ? PartitionRefusals.corruptReplica(name, replica.failure()) : notLeading());

@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.transaction.TransactionTable;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The state of a partition apart from its records: the next offset, the start of the log, and the producers' sequences.
- * It depends only on the log, so replicas that have applied the same entries have the same state.
+ * The state of a partition apart from its records: the next offset, the start of the log, the producers' sequences
+ * and their transactions. It depends only on the log, so replicas that have applied the same entries have the same state.
  *
  * <p>Invariants: every entry starts at the offset where the previous one ended. The low-water mark never falls, and is
  * never above the next offset.
@@ -23,6 +26,7 @@ public final class PartitionStateMachine implements StateMachine {
     private final GroupName name;
     private final BiConsumer<EntryId, PartitionCommand> onCommand;
     private final ProducerTable producers = new ProducerTable();
+    private final TransactionTable transactions = new TransactionTable();
     private long nextOffset;
     private long lowWatermark;
     private long keepFromIndex;
@@ -38,7 +42,7 @@ public final class PartitionStateMachine implements StateMachine {
     @Override
     public void restore(GroupSnapshot snapshot) {
         producers.clear();
-        Trim begin = PartitionCodec.decodeState(snapshot.state(), producers);
+        Trim begin = PartitionCodec.decodeState(snapshot.state(), producers, transactions);
         nextOffset = snapshot.nextOffset();
         appliedTerm = snapshot.last().term();
         lastGeneration = nextOffset == 0 ? 0 : appliedTerm;
@@ -50,7 +54,8 @@ public final class PartitionStateMachine implements StateMachine {
     public Frozen freeze() {
         Trim begin = new Trim(lowWatermark, keepFromIndex);
         ProducerTable.View view = producers.view();
-        return () -> PartitionCodec.encode(begin, view);
+        Optional<TransactionTable.State> state = transactions.state();
+        return () -> PartitionCodec.encode(begin, view, state);
     }
 
     /** The high-water mark. */
@@ -87,20 +92,26 @@ public final class PartitionStateMachine implements StateMachine {
         return producers;
     }
 
+    TransactionTable transactions() {
+        return transactions;
+    }
+
     /** The switch is an expression, because only then the compiler demands every kind. */
-    private void carryOut(PartitionCommand command, EntryId entry) {
+    private void carryOut(PartitionCommand command, LogEntry entry) {
         Runnable change =
                 switch (command.kind()) {
                     case TRIM -> () -> trim((Trim) command, entry.index());
                     case DOUBT -> () -> producers.doubt((Doubt) command);
+                    case MARKER -> () -> transactions.apply(((MarkerCommand) command).marker(), entry);
                 };
         change.run();
-        onCommand.accept(entry, command);
+        onCommand.accept(entry.id(), command);
     }
 
     private void trim(Trim trim, long index) {
         lowWatermark = Math.max(lowWatermark, Math.min(trim.lowWatermark(), nextOffset));
         keepFromIndex = Math.max(keepFromIndex, Math.min(trim.keepFromIndex(), index));
+        transactions.trim(lowWatermark);
     }
 
     /**
@@ -115,6 +126,9 @@ public final class PartitionStateMachine implements StateMachine {
             throw new IllegalStateException(name + ": entry " + entry.id() + " starts at offset " + entry.baseOffset()
                     + " instead of " + nextOffset);
         }
+        if (Breaks.lieBetween(appliedTerm, entry.term())) {
+            transactions.onBreak(entry.term(), nextOffset);
+        }
         appliedTerm = entry.term();
         if (entry.type() == EntryType.RECORDS) {
             lastGeneration = appliedTerm;
@@ -123,7 +137,7 @@ public final class PartitionStateMachine implements StateMachine {
             producers.append(BatchHeader.read(batch.array(), batch.arrayOffset()), entry.baseOffset());
             nextOffset = entry.nextOffset();
         } else if (entry.type() == EntryType.COMMAND) {
-            carryOut(PartitionCodec.decodeCommand(entry.payload()), entry.id());
+            carryOut(PartitionCodec.decodeCommand(entry.payload()), entry);
         } else if (entry.type() != EntryType.NO_OP && entry.type() != EntryType.MEMBERSHIP) {
             throw new UnreadableLogException(name + ": entry " + entry.id() + " is a " + entry.type()
                     + ", which this release does not know in a partition's log; a newer one wrote it");

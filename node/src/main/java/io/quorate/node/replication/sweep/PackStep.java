@@ -30,6 +30,11 @@ public final class PackStep implements Step {
     public interface Source {
         /** Reads the batch that has this offset, and the next ones up to about that size. */
         List<StoredBatch> read(long offset, int maxBytes);
+
+        /** Whether a batch of the last read is aborted. It gets into no pack, and replaces no record. */
+        default boolean isAborted(StoredBatch batch) {
+            return false;
+        }
     }
 
     private final Shelf shelf;
@@ -84,6 +89,9 @@ public final class PackStep implements Step {
         if (offset == toOffset) {
             return beginWriting();
         }
+        if (isAbortedAtOffset()) {
+            return skip();
+        }
         OpenBatch batch = batchAtOffset();
         packBytes += batch.stored().sizeBytes();
         boolean fits =
@@ -120,13 +128,16 @@ public final class PackStep implements Step {
 
     private long write(Rewrite pack) {
         if (offset < packTo) {
+            if (isAbortedAtOffset()) {
+                return skip();
+            }
             OpenBatch batch = batchAtOffset();
             pass(batch);
             return pack.add(batch);
         }
         long bytes = pack.finishPiece(limits.pieceBytes());
         if (pack.isFinished()) {
-            packs.add(pack.pack().orElseThrow());
+            pack.pack().ifPresent(packs::add);
             rewrite = null;
             packFrom = packTo;
             packBytes = 0;
@@ -134,8 +145,17 @@ public final class PackStep implements Step {
         return bytes;
     }
 
-    /** A batch is cut if it starts before the offset, or if it may have more keys than a pack. */
-    private OpenBatch batchAtOffset() {
+    private boolean isAbortedAtOffset() {
+        return log.isAborted(storedAtOffset());
+    }
+
+    private long skip() {
+        StoredBatch aborted = ahead.remove();
+        offset = aborted.nextOffset();
+        return aborted.sizeBytes();
+    }
+
+    private StoredBatch storedAtOffset() {
         if (ahead.isEmpty()) {
             ahead.addAll(log.read(offset, limits.pieceBytes()));
         }
@@ -146,6 +166,12 @@ public final class PackStep implements Step {
                 || batch.nextOffset() > toOffset) {
             throw new IllegalStateException("the log has no batch with offset " + offset + " that ends by " + toOffset);
         }
+        return batch;
+    }
+
+    /** A batch is cut if it starts before the offset, or if it may have more keys than a pack. */
+    private OpenBatch batchAtOffset() {
+        StoredBatch batch = storedAtOffset();
         int first = (int) (offset - batch.baseOffset());
         BitSet wanted = new BitSet();
         wanted.set(first, Math.min(batch.recordCount(), first + limits.packKeys()));

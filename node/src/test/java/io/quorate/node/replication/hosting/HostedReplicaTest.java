@@ -22,6 +22,7 @@ import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.replication.transaction.NoCoordinators;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.testing.QueuedLoop;
 import io.quorate.raft.Membership;
@@ -90,6 +91,7 @@ class HostedReplicaTest {
 
     private void want(long groupId) {
         Membership members = new Membership(List.of(SELF));
+        replicas.askAboutTransactions(new NoCoordinators());
         replicas.want(new LocalReplicas.Wanted(
                 name(groupId),
                 MemberId.of(SELF, 0),

@@ -14,6 +14,7 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.replication.transaction.NoCoordinators;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.testing.QueuedLoop;
 import io.quorate.raft.Membership;
@@ -87,6 +88,7 @@ class LocalReplicasTest {
 
     private void want(int tenure) {
         Membership members = new Membership(List.of(SELF));
+        replicas.askAboutTransactions(new NoCoordinators());
         replicas.want(new LocalReplicas.Wanted(
                 new GroupName(GROUP, "t", 0),
                 MemberId.of(SELF, tenure),

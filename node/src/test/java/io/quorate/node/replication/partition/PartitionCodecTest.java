@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.replication.transaction.TransactionTable;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -49,15 +51,15 @@ class PartitionCodecTest {
     @Test
     @DisplayName("a state is read back with every producer, its ranges, and the order in which they will be forgotten")
     void state() {
-        Payload written = PartitionCodec.encode(new Trim(12, 3), table().view());
+        Payload written = PartitionCodec.encode(new Trim(12, 3), table().view(), Optional.empty());
         ProducerTable read = new ProducerTable();
 
-        assertEquals(new Trim(12, 3), PartitionCodec.decodeState(written, read));
+        assertEquals(new Trim(12, 3), decodeState(written, read));
 
         assertEquals(2, read.size());
         assertEquals(new ProducerVerdict.Duplicate(113), read.check(batch(-5, 2, 12, 3)));
         assertEquals(ProducerVerdict.New.INSTANCE, read.check(batch(7, 0, 1, 1)));
-        assertEquals(written, PartitionCodec.encode(new Trim(12, 3), read.view()));
+        assertEquals(written, PartitionCodec.encode(new Trim(12, 3), read.view(), Optional.empty()));
     }
 
     @Test
@@ -72,14 +74,14 @@ class PartitionCodecTest {
                         + "0000000000000000" + "0000000000000005" + "0000000000000065");
         ProducerTable table = new ProducerTable();
         table.append(batch(7, 2, 0, 1), 100);
-        assertEquals(1, bytes(PartitionCodec.encode(new Trim(12, 3), table.view()))[0]);
+        assertEquals(1, bytes(PartitionCodec.encode(new Trim(12, 3), table.view(), Optional.empty()))[0]);
         table.append(batch(9, 0, 2_000_000_003, 5), 101);
         ProducerTable read = new ProducerTable();
 
-        PartitionCodec.decodeState(Payload.wrap(stored), read);
+        decodeState(Payload.wrap(stored), read);
 
-        assertEquals(Payload.wrap(stored), PartitionCodec.encode(new Trim(12, 3), table.view()));
-        assertEquals(Payload.wrap(stored), PartitionCodec.encode(new Trim(12, 3), read.view()));
+        assertEquals(Payload.wrap(stored), PartitionCodec.encode(new Trim(12, 3), table.view(), Optional.empty()));
+        assertEquals(Payload.wrap(stored), PartitionCodec.encode(new Trim(12, 3), read.view(), Optional.empty()));
         assertEquals(new ProducerVerdict.Duplicate(101), read.check(batch(9, 0, 0, 5)));
     }
 
@@ -92,7 +94,7 @@ class PartitionCodecTest {
         table.append(batch(7, 0, 2_000_000_003, 2), 2_000_000_003);
 
         assertEquals(2_000_000_005, table.nextSequence(7, 0));
-        assertEquals(1, bytes(PartitionCodec.encode(new Trim(0, 0), table.view()))[0]);
+        assertEquals(1, bytes(PartitionCodec.encode(new Trim(0, 0), table.view(), Optional.empty()))[0]);
     }
 
     @Test
@@ -114,25 +116,26 @@ class PartitionCodecTest {
     @Test
     @DisplayName("a state that is cut off, too long or has an invalid count is rejected")
     void badStates() {
-        byte[] good = bytes(PartitionCodec.encode(new Trim(1, 1), table().view()));
+        byte[] good = bytes(PartitionCodec.encode(new Trim(1, 1), table().view(), Optional.empty()));
         for (int length = 0; length < good.length; length++) {
             byte[] cut = Arrays.copyOf(good, length);
-            assertThrows(
-                    IllegalArgumentException.class,
-                    () -> PartitionCodec.decodeState(Payload.wrap(cut), new ProducerTable()));
+            assertThrows(IllegalArgumentException.class, () -> decodeState(Payload.wrap(cut), new ProducerTable()));
         }
         assertThrows(
                 IllegalArgumentException.class,
-                () -> PartitionCodec.decodeState(
-                        Payload.wrap(Arrays.copyOf(good, good.length + 1)), new ProducerTable()));
+                () -> decodeState(Payload.wrap(Arrays.copyOf(good, good.length + 1)), new ProducerTable()));
         for (int at = 0; at < good.length; at++) {
             byte[] bent = good.clone();
             bent[at] = (byte) 0xff;
             try {
-                PartitionCodec.decodeState(Payload.wrap(bent), new ProducerTable());
+                decodeState(Payload.wrap(bent), new ProducerTable());
             } catch (IllegalArgumentException refused) {
                 assertTrue(refused.getMessage().length() > 0);
             }
         }
+    }
+
+    private static Trim decodeState(Payload state, ProducerTable producers) {
+        return PartitionCodec.decodeState(state, producers, new TransactionTable());
     }
 }

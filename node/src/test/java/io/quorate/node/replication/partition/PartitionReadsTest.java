@@ -30,6 +30,7 @@ import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.replication.replica.SnapshotBudget;
 import io.quorate.node.replication.replica.TailBudget;
 import io.quorate.node.replication.replica.TurnScheduler;
+import io.quorate.node.replication.transaction.NoCoordinators;
 import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.testing.QueuedLoop;
@@ -131,6 +132,7 @@ class PartitionReadsTest {
                 GroupLog.of(store),
                 log -> new RaftCore(RAFT, SELF, log.membershipHistory(members), store.recovered(), new Prng(1)),
                 PartitionLog::new,
+                new NoCoordinators(),
                 TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1000L));
     }
 

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.coordinator.routing;
 
 import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.Coordinator;
 import io.quorate.node.cluster.coordinator.GroupCoordinatorType;
@@ -10,13 +11,17 @@ import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
 import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.transaction.StagedOffsets;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.replication.transaction.TransactionEnd;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** The parts of a node that serve consumer groups. They do nothing until a group is used. Event loop only. */
-public final class ConsumerGroups {
+public final class ConsumerGroups implements StagedOffsets {
     private final CoordinatorRuntime<Coordinator> runtime;
     private final LagSurvey survey;
     private final OffsetRewind rewind;
@@ -55,6 +60,19 @@ public final class ConsumerGroups {
         SortedMap<Integer, GroupReports> led = new TreeMap<>();
         runtime.serving().forEach((partition, coordinator) -> led.put(partition, coordinator.unconfirmed()));
         return led;
+    }
+
+    @Override
+    public void findParticipant(String group, Consumer<Result<GroupName>> answer) {
+        RequestChecks.group(group)
+                .ifPresentOrElse(
+                        invalid -> answer.accept(new Result.Refused<>(invalid)), () -> runtime.findHome(group, answer));
+    }
+
+    @Override
+    public void endTransaction(int partition, TransactionEnd end, Consumer<Result<Boolean>> answer) {
+        runtime.coordinator(partition)
+                .orRefuse(answer, coordinator -> coordinator.read(reports -> new Result.Ok<>(true), answer));
     }
 
     public void onRegistryChanged() {

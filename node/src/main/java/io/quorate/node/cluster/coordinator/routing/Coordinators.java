@@ -9,6 +9,7 @@ import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.Coordinator;
 import io.quorate.node.cluster.coordinator.routing.GroupQuestions.ListGroups;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
+import io.quorate.node.cluster.coordinator.runtime.Gather;
 import io.quorate.node.cluster.coordinator.state.GroupRefusals;
 import io.quorate.node.feature.Feature;
 import java.util.Comparator;

@@ -128,22 +128,10 @@ final class GroupRequests implements GroupApi {
                 RequestChecks.group(group),
                 REQUEST_BYTES,
                 answer,
-                done -> coordinators.find(group, true, found -> done.accept(location(group, found))));
-    }
-
-    private Result<Location> location(String group, Result<Coordinator> found) {
-        if (!(found instanceof Result.Refused<Coordinator> elsewhere) || !found.isRefusedAs(Reason.NOT_LEADER)) {
-            return found.map(here ->
-                    new Location(self.value(), address, coordinators.runtime().homeOf(group)));
-        }
-        String leader = elsewhere.refusal().metadata().get("leader_id");
-        String itsAddress = elsewhere.refusal().metadata().get("leader_address");
-        return leader == null || itsAddress == null
-                ? Attempts.later("the address of the coordinator is not known yet")
-                : new Result.Ok<>(new Location(
-                        Integer.parseInt(leader),
-                        itsAddress,
-                        coordinators.runtime().homeOf(group)));
+                done -> coordinators.find(
+                        group,
+                        true,
+                        found -> done.accept(coordinators.runtime().location(group, found, self, address))));
     }
 
     @Override

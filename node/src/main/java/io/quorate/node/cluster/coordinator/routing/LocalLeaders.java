@@ -18,6 +18,7 @@ import io.quorate.node.cluster.coordinator.routing.GroupQuestions.ListGroups;
 import io.quorate.node.cluster.coordinator.routing.GroupQuestions.Place;
 import io.quorate.node.cluster.coordinator.runtime.Attempts;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
+import io.quorate.node.cluster.coordinator.runtime.Gather;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.partition.PartitionReplica;

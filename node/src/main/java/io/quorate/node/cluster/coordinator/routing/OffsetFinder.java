@@ -10,6 +10,7 @@ import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.routing.GroupQuestions.FindOffsets;
 import io.quorate.node.cluster.coordinator.routing.GroupQuestions.Place;
+import io.quorate.node.cluster.coordinator.runtime.Gather;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.seam.EventLoop;

@@ -6,6 +6,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.cluster.coordinator.Coordinator;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.runtime.Attempts;
+import io.quorate.node.cluster.coordinator.runtime.Gather;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.cluster.coordinator.state.Group;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator.runtime;
 
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -17,6 +18,7 @@ import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.raft.Membership;
+import io.quorate.raft.log.NodeId;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -162,6 +164,38 @@ public final class CoordinatorRuntime<S extends CoordinatorType.Service<?, ?>> {
                             () -> create(result -> answer.accept(result.flatMap(created ->
                                     Attempts.later("the coordinators of " + topic.subject() + " are being created")))));
         });
+    }
+
+    /**
+     * Says where the coordinator of a key is.
+     *
+     * @param found the answer of {@link #find}
+     * @param address where clients reach this node
+     */
+    public Result<GroupApi.Location> location(String key, Result<S> found, NodeId self, String address) {
+        if (!(found instanceof Result.Refused<S> elsewhere) || !found.isRefusedAs(Reason.NOT_LEADER)) {
+            return found.map(here -> new GroupApi.Location(self.value(), address, homeOf(key)));
+        }
+        String leader = elsewhere.refusal().metadata().get("leader_id");
+        String itsAddress = elsewhere.refusal().metadata().get("leader_address");
+        return leader == null || itsAddress == null
+                ? Attempts.later("the address of the coordinator is not known yet")
+                : new Result.Ok<>(new GroupApi.Location(Integer.parseInt(leader), itsAddress, homeOf(key)));
+    }
+
+    /** Answers with the Raft group that stores a key. Like {@link #find}, it has the topic created. */
+    public void findHome(String key, Consumer<Result<GroupName>> answer) {
+        if (partitions() > 0) {
+            answer.accept(new Result.Ok<>(nameOf(homeOf(key))));
+        } else {
+            find(
+                    key,
+                    Optional::empty,
+                    found -> answer.accept(
+                            partitions() > 0
+                                    ? new Result.Ok<>(nameOf(homeOf(key)))
+                                    : found.map(here -> nameOf(homeOf(key)))));
+        }
     }
 
     /** Goes on with the number of partitions; with 0 only if the topic certainly does not exist. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.cluster.coordinator.routing;
+package io.quorate.node.cluster.coordinator.runtime;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -8,14 +8,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** Runs several steps at once and waits for all their answers. Event loop only. */
-final class Gather {
+public final class Gather {
     private Gather() {}
 
     /**
      * @param step must answer exactly once
      * @param then gets the answers in the order of their arrival
      */
-    static <I, O> void all(Collection<I> inputs, BiConsumer<I, Consumer<O>> step, Consumer<List<O>> then) {
+    public static <I, O> void all(Collection<I> inputs, BiConsumer<I, Consumer<O>> step, Consumer<List<O>> then) {
         int expected = inputs.size();
         List<O> answers = new ArrayList<>(expected);
         if (expected == 0) {

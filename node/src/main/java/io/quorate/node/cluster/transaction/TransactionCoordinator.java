@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.transaction;
+
+import static io.quorate.internal.v1.TransactionOutcome.TRANSACTION_OUTCOME_ABORTED_BY_OPERATOR;
+import static io.quorate.internal.v1.TransactionOutcome.TRANSACTION_OUTCOME_TIMED_OUT;
+
+import io.quorate.internal.v1.CoordinatorQuestion;
+import io.quorate.internal.v1.StoredProducer;
+import io.quorate.internal.v1.TransactionCommand;
+import io.quorate.internal.v1.TransactionOutcome;
+import io.quorate.internal.v1.TransactionalId;
+import io.quorate.node.api.ProducerEpoch;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.api.TransactionRefusals;
+import io.quorate.node.cluster.coordinator.runtime.CommandLog;
+import io.quorate.node.cluster.coordinator.runtime.CoordinatorType;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.seam.GuardedLoop;
+import io.quorate.node.time.ClusterClock;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Serves the names of one partition of the internal topic, for one term of its leader. Every outcome and every final
+ * refusal comes from the applied state, so a new leader contradicts none. Event loop only.
+ */
+final class TransactionCoordinator implements CoordinatorType.Service<TransactionCommand, TransactionalId> {
+    /** A full coordinator forgets this part of its names at once, because choosing them visits all. */
+    private static final int EVICTED_PART = 100;
+
+    private static final int MAX_EXPIRED_AT_ONCE = 1_000;
+
+    /** What this leader knows of an open transaction beyond its state. */
+    private static final class Open {
+        final long number;
+        final long knownNanos;
+        /** The connection that has last enlisted for it. */
+        OptionalLong connection = OptionalLong.empty();
+
+        Open(long number, long knownNanos) {
+            this.number = number;
+            this.knownNanos = knownNanos;
+        }
+
+        /** A late end of an earlier transaction was sent before this one began, on a connection that was open then. */
+        boolean mayBeEndedOn(TransactionApi.Connection asking) {
+            return connection.equals(OptionalLong.of(asking.id())) || asking.acceptedNanos() - knownNanos > 0;
+        }
+    }
+
+    private final GuardedLoop loop;
+    private final ClusterClock time;
+    private final TransactionStateMachine machine;
+    private final CommandLog<TransactionCommand, TransactionalId> log;
+    private final TransactionCoordinatorType type;
+
+    // These follow the applied state, by name.
+    private final Map<String, Open> open = new LinkedHashMap<>();
+    private final Map<String, Ending> endings = new LinkedHashMap<>();
+    /** The names whose Done is on its way into the log. */
+    private final Set<String> finishing = new LinkedHashSet<>();
+
+    private boolean isEvicting;
+    private boolean stopped;
+
+    TransactionCoordinator(
+            ReplicaContext replica,
+            TransactionStateMachine machine,
+            CommandLog<TransactionCommand, TransactionalId> log,
+            TransactionCoordinatorType type) {
+        this.loop = replica.loop();
+        this.time = replica.time();
+        this.machine = machine;
+        this.log = log;
+        this.type = type;
+        machine.all().forEach(id -> follow(id.getName()));
+    }
+
+    // ---- requests of producers
+
+    void init(String name, TransactionCommand.Init init, Consumer<Result<ProducerEpoch>> answer) {
+        afterEnding(name, answer, () -> {
+            if (machine.find(name) == null) {
+                makeRoom();
+            }
+            submit(
+                    command(name).setFreshId(freshId()).setInit(init),
+                    answer,
+                    id -> answerAfterEnding(name, TransactionRules.epochOf(id.getProducer()), answer));
+        });
+    }
+
+    /** Answers with the number of the transaction. */
+    void enlist(
+            String name,
+            StoredProducer producer,
+            List<Long> participants,
+            OptionalLong connection,
+            Consumer<Result<Long>> answer) {
+        TransactionCommand.Builder enlist = command(name);
+        enlist.getEnlistBuilder().setProducer(producer).addAllParticipants(participants);
+        afterEnding(
+                name,
+                answer,
+                () -> submit(enlist, answer, id -> {
+                    Open known = open.get(name);
+                    if (connection.isPresent()
+                            && known != null
+                            && known.number == id.getOpen().getNumber()) {
+                        known.connection = connection;
+                    }
+                    answer.accept(new Result.Ok<>(id.getOpen().getNumber()));
+                }));
+    }
+
+    /** @param classic the connection of a producer of the classic protocol */
+    void end(
+            String name,
+            StoredProducer producer,
+            TransactionOutcome outcome,
+            Optional<TransactionApi.Connection> classic,
+            Consumer<Result<ProducerEpoch>> answer) {
+        afterEnding(name, answer, () -> {
+            Open known = open.get(name);
+            TransactionCommand.Builder decide = command(name).setFreshId(freshId());
+            decide.getDecideBuilder()
+                    .setProducer(producer)
+                    .setOutcome(outcome)
+                    .setClassic(classic.isPresent())
+                    // Without the number, the command ends nothing and is refused.
+                    .setNumber(
+                            known != null && classic.filter(known::mayBeEndedOn).isPresent() ? known.number : 0);
+            submit(decide, answer, id -> answerAfterEnding(name, TransactionRules.nextFor(id, producer), answer));
+        });
+    }
+
+    // ---- questions of participants and operators
+
+    /** See {@link TransactionCoordinators#join}. */
+    void join(String name, CoordinatorQuestion.Join join, Consumer<Result<Long>> answer) {
+        Supplier<Result<Long>> check = () -> {
+            TransactionalId id = machine.find(name);
+            return id == null
+                    ? new Result.Refused<>(TransactionRules.forgotten(name, join.getProducer()))
+                    : TransactionRules.check(id, join.getProducer(), join.getParticipant());
+        };
+        if (join.getEnlists() && check.get() instanceof Result.Refused) {
+            enlist(name, join.getProducer(), List.of(join.getParticipant()), OptionalLong.empty(), answer);
+        } else {
+            read(check, answer);
+        }
+    }
+
+    void inquire(String name, CoordinatorQuestion.Inquire inquire, Consumer<Result<TransactionOutcome>> answer) {
+        read(
+                () -> new Result.Ok<>(
+                        TransactionRules.outcomeOf(machine.find(name), inquire.getProducerId(), inquire.getNumber())),
+                answer);
+    }
+
+    void describe(String name, Consumer<Result<TransactionalId>> answer) {
+        read(
+                () -> {
+                    TransactionalId id = machine.find(name);
+                    return id == null
+                            ? new Result.Refused<>(TransactionRefusals.unknown(name))
+                            : new Result.Ok<>(withUntold(id));
+                },
+                answer);
+    }
+
+    void list(Consumer<Result<List<TransactionalId>>> answer) {
+        read(() -> new Result.Ok<>(machine.all().stream().map(this::withUntold).toList()), answer);
+    }
+
+    /** An ending transaction shows the participants that it waits for. */
+    private TransactionalId withUntold(TransactionalId id) {
+        Ending ending = endings.get(id.getName());
+        return ending == null
+                ? id
+                : id.toBuilder()
+                        .setLast(id.getLast().toBuilder().clearParticipants().addAllParticipants(ending.untold()))
+                        .build();
+    }
+
+    /** @param producerId 0 matches any */
+    void forceAbort(String name, long producerId, Consumer<Result<TransactionalId>> answer) {
+        describe(
+                name,
+                found -> found.orRefuse(answer, id -> {
+                    boolean isMeant =
+                            producerId == 0 || id.getOpen().getProducer().getId() == producerId;
+                    abort(
+                            name,
+                            isMeant ? id.getOpen().getNumber() : 0,
+                            TRANSACTION_OUTCOME_ABORTED_BY_OPERATOR,
+                            answer);
+                }));
+    }
+
+    private void abort(String name, long number, TransactionOutcome cause, Consumer<Result<TransactionalId>> answer) {
+        TransactionCommand.Builder decide = command(name).setFreshId(freshId());
+        decide.getDecideBuilder().setOutcome(cause).setNumber(number);
+        log.submit(decide.build(), answer);
+    }
+
+    /** Answers from a state that has every change that was acknowledged before this call. */
+    private <T> void read(Supplier<Result<T>> query, Consumer<Result<T>> answer) {
+        log.confirm(() -> answer.accept(query.get()), refusal -> answer.accept(new Result.Refused<>(refusal)));
+    }
+
+    // ---- commands
+
+    private static TransactionCommand.Builder command(String name) {
+        return TransactionCommand.newBuilder().setName(name);
+    }
+
+    private long freshId() {
+        return Math.max(1, type.prng().nextLong() >>> 1);
+    }
+
+    private <T> void submit(
+            TransactionCommand.Builder command, Consumer<Result<T>> answer, Consumer<TransactionalId> then) {
+        finish(command.getName());
+        log.submit(command.build(), result -> result.orRefuse(answer, then));
+    }
+
+    /** A Done shares the entry of the name's next command, so it costs a busy producer no flush. */
+    private void finish(String name) {
+        Ending ending = endings.get(name);
+        if (ending != null && ending.untold().isEmpty() && finishing.add(name)) {
+            log.submit(command(name).setDone(ending.number()).build(), result -> finishing.remove(name));
+        }
+    }
+
+    /** Goes on once all participants have the outcome of the name's last transaction. */
+    private <T> void afterEnding(String name, Consumer<Result<T>> answer, Runnable then) {
+        Ending ending = endings.get(name);
+        if (stopped) {
+            answer.accept(new Result.Refused<>(log.moved()));
+        } else if (ending == null) {
+            then.run();
+        } else {
+            ending.await(isApplied -> {
+                if (isApplied) {
+                    then.run();
+                } else {
+                    answer.accept(new Result.Refused<>(stopped ? log.moved() : TransactionRules.ending(name)));
+                }
+            });
+        }
+    }
+
+    private void answerAfterEnding(String name, ProducerEpoch next, Consumer<Result<ProducerEpoch>> answer) {
+        afterEnding(name, answer, () -> answer.accept(new Result.Ok<>(next)));
+    }
+
+    private void makeRoom() {
+        int count = Math.max(1, type.settings().maxNames() / EVICTED_PART);
+        if (!isEvicting && machine.all().size() + count > type.settings().maxNames()) {
+            for (TransactionalId id : Eviction.choose(machine.all(), count)) {
+                isEvicting = true;
+                log.submit(expiryOf(id), result -> isEvicting = false);
+            }
+        }
+    }
+
+    private static TransactionCommand expiryOf(TransactionalId id) {
+        return command(id.getName()).setExpire(id.getUsedIndex()).build();
+    }
+
+    // ---- changes of the state
+
+    @Override
+    public void onApplied(Collection<CommandLog.Applied<TransactionCommand, TransactionalId>> commands) {
+        commands.forEach(applied -> follow(applied.command().getName()));
+    }
+
+    private void follow(String name) {
+        TransactionalId id = Objects.requireNonNullElse(machine.find(name), TransactionalId.getDefaultInstance());
+        Open known = open.get(name);
+        if (!id.hasOpen()) {
+            open.remove(name);
+        } else if (known == null || known.number != id.getOpen().getNumber()) {
+            open.put(name, new Open(id.getOpen().getNumber(), loop.clock().nanoTime()));
+        }
+        Ending ending = endings.get(name);
+        if (!TransactionRules.isEnding(id)) {
+            endings.remove(name);
+        } else if (ending == null || ending.number() != id.getLast().getNumber()) {
+            ending = new Ending(loop, type.participants(), id.getLast());
+            endings.put(name, ending);
+            ending.start();
+        }
+    }
+
+    /** A command that fails is decided again at the next call. */
+    @Override
+    public void housekeep() {
+        endings.keySet().forEach(this::finish);
+        long earliest = time.earliestMillis();
+        open.forEach((name, known) -> {
+            if (isOverdue(Objects.requireNonNull(machine.find(name)), known, earliest)) {
+                abort(name, known.number, TRANSACTION_OUTCOME_TIMED_OUT, result -> {});
+            }
+        });
+        machine.all().stream()
+                .filter(id -> id.getUsedMs() > 0
+                        && earliest - id.getUsedMs() >= type.settings().expiryMillis()
+                        && TransactionRules.isFinished(id))
+                .limit(MAX_EXPIRED_AT_ONCE)
+                .forEach(id -> log.submit(expiryOf(id), result -> {}));
+    }
+
+    /** A wrong clock aborts nothing: the time has passed by this leader's monotonic clock, or by every wall clock. */
+    private boolean isOverdue(TransactionalId id, Open known, long earliestMillis) {
+        return loop.clock().nanoTime() - known.knownNanos >= TimeUnit.MILLISECONDS.toNanos(id.getTimeoutMs())
+                || (id.getOpen().getTimeSure() && earliestMillis - id.getOpen().getBeganMs() >= id.getTimeoutMs());
+    }
+
+    @Override
+    public void stop() {
+        stopped = true;
+        List.copyOf(endings.values()).forEach(Ending::stop);
+    }
+}

@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.transaction;
+
+import static io.quorate.internal.v1.TransactionOutcome.TRANSACTION_OUTCOME_ABORTED;
+import static io.quorate.internal.v1.TransactionOutcome.TRANSACTION_OUTCOME_COMMITTED;
+import static io.quorate.node.cluster.transaction.CoordinatorQuestions.REQUEST_BYTES;
+
+import io.quorate.internal.v1.CoordinatorAnswer;
+import io.quorate.internal.v1.CoordinatorQuestion;
+import io.quorate.internal.v1.StoredTransaction;
+import io.quorate.internal.v1.TransactionCommand;
+import io.quorate.internal.v1.TransactionOutcome;
+import io.quorate.internal.v1.TransactionalId;
+import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.ProducerEpoch;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.api.TransactionDescription;
+import io.quorate.node.api.TransactionRefusals;
+import io.quorate.node.api.TransactionSettings;
+import io.quorate.node.cluster.ask.Questions;
+import io.quorate.node.cluster.coordinator.TopicCatalog;
+import io.quorate.node.cluster.coordinator.runtime.Attempts;
+import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
+import io.quorate.node.cluster.coordinator.runtime.Gather;
+import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.metadata.Peers;
+import io.quorate.node.cluster.metadata.TopicName;
+import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.replication.transaction.TransactionCoordinators;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.NodeId;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/** Serves the transactions on this node. Its parts do nothing until a name is used. Event loop only. */
+public final class Transactions implements TransactionApi {
+    /** About the memory that a partition takes in a request that waits. */
+    private static final int PARTICIPANT_BYTES = 128;
+
+    private final NodeId self;
+    private final String address;
+    private final TopicCatalog catalog;
+    private final Supplier<StagedOffsets> offsets;
+    private final CoordinatorRuntime<TransactionCoordinator> runtime;
+    private final CoordinatorQuestions coordinators;
+
+    /** @param address where clients reach this node */
+    public Transactions(
+            String address,
+            TransactionSettings settings,
+            MetadataService metadata,
+            LocalReplicas replicas,
+            Questions questions,
+            Peers peers,
+            Supplier<StagedOffsets> offsets,
+            Prng prng) {
+        ReplicaContext node = replicas.context();
+        this.self = node.self();
+        this.address = address;
+        this.catalog = new TopicCatalog(metadata::registry);
+        this.offsets = offsets;
+        LeaderQuestions leaders = new LeaderQuestions(questions, node.locator(), peers);
+        Participants participants = new Participants(leaders, metadata, catalog, replicas, offsets);
+        runtime = CoordinatorRuntime.of(
+                new TransactionCoordinatorType(node, settings, participants, prng), metadata, replicas, questions);
+        coordinators = new CoordinatorQuestions(settings, runtime, leaders);
+        replicas.askAboutTransactions(coordinators);
+    }
+
+    /** For the participants on this node. */
+    public TransactionCoordinators coordinators() {
+        return coordinators;
+    }
+
+    /** From now on, requests are refused. */
+    public void stop() {
+        runtime.attempts().stop();
+    }
+
+    // ---- requests of producers
+
+    @Override
+    public void findCoordinator(String name, Consumer<Result<GroupApi.Location>> answer) {
+        serve(
+                TransactionRefusals.checkName(name),
+                0,
+                answer,
+                done -> runtime.find(
+                        name, Optional::empty, found -> done.accept(runtime.location(name, found, self, address))));
+    }
+
+    @Override
+    public void init(
+            String name,
+            String user,
+            long timeoutMillis,
+            Optional<ProducerEpoch> current,
+            Consumer<Result<ProducerEpoch>> answer) {
+        TransactionCommand.Init.Builder init =
+                TransactionCommand.Init.newBuilder().setUser(user).setTimeoutMs(timeoutMillis);
+        current.map(TransactionRules::stored).ifPresent(init::setCurrent);
+        serve(
+                TransactionRefusals.checkName(name).or(() -> TransactionRefusals.checkTimeout(timeoutMillis)),
+                0,
+                answer,
+                done -> runtime.find(
+                        name,
+                        Optional::empty,
+                        found -> found.orRefuse(done, coordinator -> coordinator.init(name, init.build(), done))));
+    }
+
+    @Override
+    public void enlist(
+            String name,
+            ProducerEpoch producer,
+            List<TopicPartition> partitions,
+            Connection connection,
+            Consumer<Result<Boolean>> answer) {
+        Optional<Refusal> invalid = partitions.isEmpty()
+                ? Optional.of(Refusal.of(Refusal.Reason.INVALID_ARGUMENT, "the request names no partition; name one"))
+                : partitions.stream()
+                        .flatMap(partition -> TopicName.checkChangeable(partition.topic()).stream())
+                        .findFirst();
+        serve(TransactionRefusals.checkName(name).or(() -> invalid), partitions.size(), answer, done -> {
+            Runnable enlist = () ->
+                    resolve(partitions).orRefuse(done, groupIds -> enlist(name, producer, groupIds, connection, done));
+            if (resolve(partitions) instanceof Result.Ok) {
+                enlist.run();
+            } else {
+                // The topic may have been created a moment ago.
+                runtime.whenCurrent(done, enlist);
+            }
+        });
+    }
+
+    private Result<List<Long>> resolve(List<TopicPartition> partitions) {
+        return Result.all(partitions.stream()
+                .map(partition -> catalog.resolve(partition).map(TopicPartition::groupId))
+                .toList());
+    }
+
+    @Override
+    public void enlistGroup(
+            String name,
+            ProducerEpoch producer,
+            String group,
+            Connection connection,
+            Consumer<Result<Boolean>> answer) {
+        serve(TransactionRefusals.checkName(name), 1, answer, done -> offsets.get()
+                .findParticipant(
+                        group,
+                        found -> found.orRefuse(
+                                done, home -> enlist(name, producer, List.of(home.groupId()), connection, done))));
+    }
+
+    private void enlist(
+            String name,
+            ProducerEpoch producer,
+            Collection<Long> groupIds,
+            Connection connection,
+            Consumer<Result<Boolean>> answer) {
+        atCoordinator(
+                name,
+                producer,
+                answer,
+                coordinator -> coordinator.enlist(
+                        name,
+                        TransactionRules.stored(producer),
+                        List.copyOf(groupIds),
+                        OptionalLong.of(connection.id()),
+                        number -> answer.accept(number.map(opened -> true))));
+    }
+
+    @Override
+    public void commit(String name, ProducerEpoch producer, Consumer<Result<ProducerEpoch>> answer) {
+        end(name, producer, true, Optional.empty(), answer);
+    }
+
+    @Override
+    public void abort(String name, ProducerEpoch producer, Consumer<Result<ProducerEpoch>> answer) {
+        end(name, producer, false, Optional.empty(), answer);
+    }
+
+    @Override
+    public void endClassic(
+            String name,
+            ProducerEpoch producer,
+            boolean commit,
+            Connection connection,
+            Consumer<Result<ProducerEpoch>> answer) {
+        end(name, producer, commit, Optional.of(connection), answer);
+    }
+
+    private void end(
+            String name,
+            ProducerEpoch producer,
+            boolean commit,
+            Optional<Connection> classic,
+            Consumer<Result<ProducerEpoch>> answer) {
+        TransactionOutcome outcome = commit ? TRANSACTION_OUTCOME_COMMITTED : TRANSACTION_OUTCOME_ABORTED;
+        serve(
+                TransactionRefusals.checkName(name),
+                0,
+                answer,
+                done -> atCoordinator(
+                        name,
+                        producer,
+                        done,
+                        coordinator ->
+                                coordinator.end(name, TransactionRules.stored(producer), outcome, classic, done)));
+    }
+
+    private <T> void atCoordinator(
+            String name, ProducerEpoch producer, Consumer<Result<T>> answer, Consumer<TransactionCoordinator> step) {
+        runtime.find(
+                name,
+                () -> Optional.of(TransactionRules.forgotten(name, TransactionRules.stored(producer))),
+                found -> found.orRefuse(answer, step));
+    }
+
+    private <T> void serve(
+            Optional<Refusal> invalid, int participants, Consumer<Result<T>> answer, Attempts.Step<T> step) {
+        invalid.ifPresentOrElse(
+                refusal -> runtime.attempts().tell(answer, new Result.Refused<>(refusal)),
+                () -> runtime.attempts().run(REQUEST_BYTES + (long) participants * PARTICIPANT_BYTES, step, answer));
+    }
+
+    // ---- requests of operators
+
+    @Override
+    public void forceAbort(String name, long producerId, Consumer<Result<TransactionDescription>> answer) {
+        askAbout(CoordinatorQuestions.about(name).setAbort(producerId), answer);
+    }
+
+    @Override
+    public void describe(String name, Consumer<Result<TransactionDescription>> answer) {
+        askAbout(CoordinatorQuestions.about(name).setDescribe(true), answer);
+    }
+
+    private void askAbout(CoordinatorQuestion.Builder question, Consumer<Result<TransactionDescription>> answer) {
+        TransactionRefusals.checkName(question.getName())
+                .ifPresentOrElse(
+                        refusal -> runtime.attempts().tell(answer, new Result.Refused<>(refusal)),
+                        () -> coordinators.ask(
+                                question,
+                                new Result.Refused<>(TransactionRefusals.unknown(question.getName())),
+                                result -> answer.accept(result.map(found -> describe(found.getIds(0))))));
+    }
+
+    @Override
+    public void list(boolean onlyUnfinished, Consumer<Result<List<TransactionDescription>>> answer) {
+        gather((partition, done) -> coordinators.ask(partition, listOf(partition, onlyUnfinished), done), answer);
+    }
+
+    @Override
+    public void listHere(Consumer<Result<List<TransactionDescription>>> answer) {
+        gather(
+                (partition, done) -> coordinators.answer(
+                        listOf(partition, false),
+                        found -> done.accept(
+                                found.isRefusedAs(Refusal.Reason.NOT_LEADER)
+                                        ? new Result.Ok<>(CoordinatorAnswer.getDefaultInstance())
+                                        : found)),
+                answer);
+    }
+
+    private static CoordinatorQuestion listOf(int partition, boolean onlyUnfinished) {
+        CoordinatorQuestion.Builder question = CoordinatorQuestion.newBuilder();
+        question.getListBuilder().setPartition(partition).setOnlyUnfinished(onlyUnfinished);
+        return question.build();
+    }
+
+    private void gather(
+            BiConsumer<Integer, Consumer<Result<CoordinatorAnswer>>> list,
+            Consumer<Result<List<TransactionDescription>>> answer) {
+        serve(
+                Optional.empty(),
+                // A list may have the size of a whole coordinator.
+                coordinators.settings().maxNames(),
+                answer,
+                done -> runtime.withPartitions(
+                        done,
+                        partitions -> Gather.all(
+                                IntStream.range(0, partitions).boxed().toList(),
+                                list,
+                                results -> done.accept(Result.all(results).map(this::describeAll)))));
+    }
+
+    private List<TransactionDescription> describeAll(List<CoordinatorAnswer> lists) {
+        return lists.stream()
+                .flatMap(found -> found.getIdsList().stream())
+                .sorted(Comparator.comparing(TransactionalId::getName))
+                .map(this::describe)
+                .toList();
+    }
+
+    private TransactionDescription describe(TransactionalId id) {
+        StoredTransaction shown = id.hasOpen() ? id.getOpen() : id.getLast();
+        TransactionDescription.State state =
+                switch (shown.getOutcome()) {
+                    case TRANSACTION_OUTCOME_UNSPECIFIED ->
+                        id.hasOpen() ? TransactionDescription.State.OPEN : TransactionDescription.State.EMPTY;
+                    case TRANSACTION_OUTCOME_COMMITTED -> TransactionDescription.State.COMMITTED;
+                    case TRANSACTION_OUTCOME_ABORTED, UNRECOGNIZED -> TransactionDescription.State.ABORTED;
+                    case TRANSACTION_OUTCOME_TIMED_OUT -> TransactionDescription.State.TIMED_OUT;
+                    case TRANSACTION_OUTCOME_ABORTED_BY_OPERATOR -> TransactionDescription.State.ABORTED_BY_OPERATOR;
+                    case TRANSACTION_OUTCOME_FENCED -> TransactionDescription.State.FENCED;
+                    case TRANSACTION_OUTCOME_ABORTED_BY_RECOVERY -> TransactionDescription.State.ABORTED_BY_RECOVERY;
+                };
+        return new TransactionDescription(
+                id.getName(),
+                id.getUser(),
+                TransactionRules.epochOf(id.getProducer()),
+                id.getTimeoutMs(),
+                state,
+                TransactionRules.isEnding(id),
+                shown.getBeganMs(),
+                shown.getParticipantsList().stream()
+                        .flatMap(groupId -> catalog.name(groupId).stream())
+                        .toList(),
+                runtime.homeOf(id.getName()));
+    }
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.transaction;
+
+import io.quorate.node.api.ProducerEpoch;
+import java.util.List;
+
+/** A command about transactions in a partition's log. It takes no offset. */
+public sealed interface Marker {
+    /** From here on, the producer's batches belong to this transaction. An older one of the producer is aborted. */
+    record Begin(String name, ProducerEpoch producer, long number) implements Marker {}
+
+    record End(TransactionEnd end) implements Marker {}
+
+    /**
+     * Moves aborted ranges out of the state, which each snapshot repeats. The entry lies behind their records, so the
+     * log has it for as long as it has any of them.
+     */
+    record AbortPage(List<AbortedRange> ranges) implements Marker {}
+
+    /**
+     * Replaces all of the state but its pages, once in each term. An accepted loss may have replaced a marker that only
+     * some replicas had applied, and no replica can tell.
+     */
+    record Restate(TransactionTable.State state) implements Marker {}
+}
