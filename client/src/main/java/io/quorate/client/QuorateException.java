@@ -84,6 +84,11 @@ public final class QuorateException extends RuntimeException {
          * reads the partition again from its start, or goes on from {@link QuorateException#nextOffset}.
          */
         DELETES_MISSED,
+        UNKNOWN_TRANSACTION,
+        TRANSACTION_ABORTED,
+        TRANSACTION_PENDING,
+        INVALID_TRANSACTION_STATE,
+        OLD_CONNECTION,
         /** A reason that this client does not know, from a newer cluster. {@link #reason()} names it. */
         OTHER;
 

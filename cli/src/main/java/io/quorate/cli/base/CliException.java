@@ -143,6 +143,8 @@ public final class CliException extends RuntimeException {
             case "GROUP_NOT_EMPTY" -> "stop the members first; quorate group describe NAME shows them";
             case "GROUP_CONFLICT", "MEMBER_FENCED", "NOT_OWNER", "UNKNOWN_MEMBER" ->
                 "quorate group describe NAME shows the members and their partitions";
+            case "TRANSACTION_PENDING" ->
+                "try again; quorate cluster status shows whether a partition of the transaction has no leader";
             case "FEATURE_NOT_ENABLED" -> "quorate node list shows the release of each node";
             case "TRIMMED" -> "read from start";
             case "BEYOND_TAIL" -> "quorate cluster status shows where each partition ends; --from end begins there";

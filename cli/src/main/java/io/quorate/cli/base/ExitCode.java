@@ -11,7 +11,7 @@ public final class ExitCode {
     public static final int USAGE = 2;
     /** A verb that checks something has found a problem or damage. */
     public static final int UNHEALTHY = 3;
-    /** There is no such topic, partition, group, node, file, context, user, token or rule, or a key has no value. */
+    /** There is no such topic, partition, group, transaction, node, file, context, user, token or rule, or a key has no value. */
     public static final int NOT_FOUND = 4;
     /** Refused because of the state of things, such as a fenced writer or a data directory that is in use. */
     public static final int PRECONDITION = 5;
@@ -32,7 +32,12 @@ public final class ExitCode {
         return switch (reason) {
             case "INVALID_ARGUMENT" -> USAGE;
             case "UNAUTHENTICATED", "PERMISSION_DENIED", "TLS_FAILED" -> DENIED;
-            case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "TOPIC_RECREATED", "UNKNOWN_NODE", "UNKNOWN_GROUP" -> NOT_FOUND;
+            case "UNKNOWN_TOPIC",
+                    "UNKNOWN_PARTITION",
+                    "TOPIC_RECREATED",
+                    "UNKNOWN_NODE",
+                    "UNKNOWN_GROUP",
+                    "UNKNOWN_TRANSACTION" -> NOT_FOUND;
             case "TOPIC_EXISTS",
                     "FENCED",
                     "PRODUCER_FENCED",
@@ -52,6 +57,8 @@ public final class ExitCode {
                     "NOT_OWNER",
                     "GROUP_NOT_EMPTY",
                     "GROUP_CONFLICT",
+                    "TRANSACTION_ABORTED",
+                    "INVALID_TRANSACTION_STATE",
                     "LIMIT_REACHED" -> PRECONDITION;
             case "UNAVAILABLE",
                     "NOT_LEADER",
@@ -64,6 +71,8 @@ public final class ExitCode {
                     "REPLICA_FAILED",
                     "NO_QUORUM",
                     "REBALANCING",
+                    "TRANSACTION_PENDING",
+                    "OLD_CONNECTION",
                     "DEADLINE_EXCEEDED" -> UNAVAILABLE;
             default -> FAILED;
         };

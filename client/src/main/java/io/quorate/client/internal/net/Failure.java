@@ -69,6 +69,8 @@ public record Failure(
             "DEADLINE_EXCEEDED",
             "UNAVAILABLE",
             "CORRUPT_REPLICA",
+            "TRANSACTION_PENDING",
+            "OLD_CONNECTION",
             "INTERNAL");
 
     /** The server refuses with these reasons before it does anything. */
@@ -112,6 +114,11 @@ public record Failure(
             "INVALID_SESSION",
             "HISTORY_CHANGED",
             "DELETES_MISSED",
+            "UNKNOWN_TRANSACTION",
+            "TRANSACTION_ABORTED",
+            "TRANSACTION_PENDING",
+            "INVALID_TRANSACTION_STATE",
+            "OLD_CONNECTION",
             "FORBIDDEN");
 
     public static Failure local(String reason, String message) {

@@ -61,10 +61,11 @@ public final class RefusalCounts {
         }
     }
 
-    /** False if the client asked the wrong node, made a mistake or met a rebalance. That says nothing about the node's state. */
+    /** False if the client asked the wrong node, made a mistake or met a rebalance or the end of a transaction. That says nothing about the node's state. */
     private static boolean isWorthRecording(Reason reason) {
         return switch (reason) {
-            case NOT_LEADER, INVALID_ARGUMENT, TOPIC_EXISTS, TRIMMED, BEYOND_TAIL, REBALANCING -> false;
+            case NOT_LEADER, INVALID_ARGUMENT, TOPIC_EXISTS, TRIMMED, BEYOND_TAIL, REBALANCING, TRANSACTION_PENDING ->
+                false;
             default -> true;
         };
     }
