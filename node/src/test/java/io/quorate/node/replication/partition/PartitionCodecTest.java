@@ -5,11 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.OpenTransaction;
+import io.quorate.node.api.ProducerEpoch;
+import io.quorate.node.replication.transaction.AbortedRange;
+import io.quorate.node.replication.transaction.Marker;
+import io.quorate.node.replication.transaction.TransactionEnd;
 import io.quorate.node.replication.transaction.TransactionTable;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -133,6 +141,38 @@ class PartitionCodecTest {
                 assertTrue(refused.getMessage().length() > 0);
             }
         }
+    }
+
+    @Test
+    @DisplayName("stores markers and the state of transactions as in feature level 3")
+    void transactions() {
+        ProducerEpoch producer = new ProducerEpoch(7, 2);
+        AbortedRange range = new AbortedRange(7, 10, 14);
+        Map<String, Marker> markers = new LinkedHashMap<>();
+        markers.put("0103010174070209", new Marker.Begin("t", producer, 9));
+        markers.put("010302070901", new Marker.End(new TransactionEnd(7, 9, true)));
+        markers.put("01030301070a04", new Marker.AbortPage(List.of(range)));
+        markers.put("01030400000000", new TransactionTable().restatement());
+        Optional<TransactionTable.State> state = Optional.of(new TransactionTable.State(
+                List.of(new OpenTransaction("t", producer, 9, 20, 100)),
+                List.of(range),
+                List.of(new TransactionTable.Page(6, 1, 4)),
+                List.of(new TransactionTable.Break(5, 3))));
+        Payload stored = hex("04" + "00".repeat(40) + "0101740702091464" + "01070a04" + "01060103" + "010503");
+        TransactionTable read = new TransactionTable();
+
+        PartitionCodec.decodeState(stored, new ProducerTable(), read);
+
+        assertEquals(state, read.state());
+        assertEquals(stored, PartitionCodec.encode(new Trim(0, 0), new ProducerTable().view(), state));
+        markers.forEach((bytes, marker) -> {
+            assertEquals(hex(bytes), PartitionCodec.encode(new MarkerCommand(marker)));
+            assertEquals(new MarkerCommand(marker), PartitionCodec.decodeCommand(hex(bytes)));
+        });
+    }
+
+    private static Payload hex(String digits) {
+        return Payload.wrap(HexFormat.of().parseHex(digits));
     }
 
     private static Trim decodeState(Payload state, ProducerTable producers) {
