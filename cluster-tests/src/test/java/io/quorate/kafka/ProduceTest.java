@@ -11,7 +11,6 @@ import static io.quorate.kafka.Produces.request;
 import static io.quorate.kafka.Produces.results;
 import static io.quorate.kafka.Produces.stored;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.TopicOptions;
@@ -27,18 +26,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ApiMessageType;
-import org.apache.kafka.common.message.FindCoordinatorRequestData;
-import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -49,7 +43,6 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -240,8 +233,7 @@ class ProduceTest {
         assertRefused(
                 Errors.INVALID_RECORD, "(magic) 1", MemoryRecords.withRecords((byte) 1, Compression.NONE, record));
         assertRefused(Errors.INVALID_RECORD, "one batch per partition", MemoryRecords.readableRecords(two));
-        assertRefused(
-                Errors.INVALID_RECORD, "no transactions", forged(plain("a"), bytes -> bytes.put(22, (byte) 0x10)));
+        assertRefused(Errors.INVALID_RECORD, "no producer id", forged(plain("a"), bytes -> bytes.put(22, (byte) 0x10)));
         assertRefused(Errors.INVALID_RECORD, "control", forged(plain("a"), bytes -> bytes.put(22, (byte) 0x30)));
         assertRefused(Errors.INVALID_RECORD, "9 records", forged(plain("a"), bytes -> bytes.putInt(57, 9)));
         assertRefused(Errors.CORRUPT_MESSAGE, "checksum", damaged(plain("a")));
@@ -405,37 +397,17 @@ class ProduceTest {
     }
 
     @Test
-    @DisplayName("every version of InitProducerId gives another positive id, but none to a transactional client")
+    @DisplayName("every version of InitProducerId gives another positive id")
     void producerIds() {
         List<Long> ids = new ArrayList<>();
         for (int version : client.versionsOf(ApiMessageType.INIT_PRODUCER_ID)) {
             InitProducerIdRequestData request = new InitProducerIdRequestData().setTransactionalId(null);
 
             InitProducerIdResponseData given = client.call(request, version, InitProducerIdResponseData.class);
-            InitProducerIdResponseData refused =
-                    client.call(request.setTransactionalId("payments"), version, InitProducerIdResponseData.class);
 
             assertTrue(given.producerId() > 0 && given.producerEpoch() == 0, given.toString());
-            assertEquals(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code(), refused.errorCode());
             ids.add(given.producerId());
         }
         assertEquals(6, Set.copyOf(ids).size());
-    }
-
-    @Test
-    @DisplayName("a transactional producer fails with the reason, by an error that librdkafka does not retry either")
-    void transactions() {
-        Map<String, Object> settings = Map.of("bootstrap.servers", cluster.kafkaAddress(), "transactional.id", "pay");
-        try (KafkaProducer<String, String> producer =
-                new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
-            KafkaException failure = assertThrows(KafkaException.class, producer::initTransactions);
-
-            assertTrue(failure.getMessage().contains("Quorate has no transactions"), failure.toString());
-        }
-        FindCoordinatorRequestData request =
-                new FindCoordinatorRequestData().setKey("pay").setKeyType((byte) 1);
-        assertEquals(
-                Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code(),
-                client.call(request, 2, FindCoordinatorResponseData.class).errorCode());
     }
 }

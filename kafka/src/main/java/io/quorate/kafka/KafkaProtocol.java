@@ -8,6 +8,7 @@ import io.quorate.kafka.groups.ConsumerApis;
 import io.quorate.kafka.records.ProduceApis;
 import io.quorate.kafka.security.SecurityApis;
 import io.quorate.kafka.topics.TopicApis;
+import io.quorate.kafka.transactions.TransactionApis;
 import io.quorate.kafka.wire.Apis;
 import io.quorate.kafka.wire.OpenConnections;
 import io.quorate.node.protocol.port.Protocol;
@@ -24,6 +25,7 @@ public final class KafkaProtocol implements Protocol {
         FetchApis.addTo(apis, host);
         ClassicGroupApis.addTo(apis, host);
         ConsumerApis.addTo(apis, host);
+        TransactionApis.addTo(apis, host);
         AdminApis.addTo(apis, host);
         SecurityApis.addTo(apis, host);
         return new OpenConnections(apis, host);

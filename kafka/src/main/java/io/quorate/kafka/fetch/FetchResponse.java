@@ -48,12 +48,10 @@ final class FetchResponse {
                 && partition.nearReplica().isEmpty()) {
             return;
         }
-        // There are no transactions, so every committed record is stable.
-        long end = marks.map(Marks::highWatermark).orElse(-1L);
         PartitionData answer = new PartitionData()
                 .setPartitionIndex(partition.key.partition())
-                .setHighWatermark(end)
-                .setLastStableOffset(end)
+                .setHighWatermark(marks.map(Marks::highWatermark).orElse(-1L))
+                .setLastStableOffset(marks.map(Marks::stableOffset).orElse(-1L))
                 .setLogStartOffset(marks.map(Marks::lowWatermark).orElse(-1L))
                 .setRecords(NO_RECORDS);
         if (!batches.isEmpty()) {

@@ -128,7 +128,7 @@ final class FetchedPartition {
         read.lookAtMarks();
         boolean isOutdated =
                 read.begun && marks != null && (fetchOffset < marks.lowWatermark() || leaderEpoch > marks.generation());
-        if (fetchOffset != position || isOutdated) {
+        if (fetchOffset != position || isOutdated || read.committed != fetcher.readsCommitted()) {
             close();
         } else if (read.begun) {
             redirectIfFar(read);
@@ -253,6 +253,7 @@ final class FetchedPartition {
         return told != null
                 && (known == null
                         || known.highWatermark() != told.highWatermark()
+                        || known.stableOffset() != told.stableOffset()
                         || known.lowWatermark() != told.lowWatermark());
     }
 
@@ -279,17 +280,27 @@ final class FetchedPartition {
         return taken;
     }
 
+    /** Whether the client has got all records so far, and the read has left out aborted ones after them. */
+    boolean needsFiller() {
+        return read != null && read.begun && read.hasSkipped && buffer.isEmpty() && position < read.nextOffset;
+    }
+
     /** A consumer moves only with batches, so it would wait before a hole at the end of the log, and never reach the end. */
     private List<StoredBatch> passFinalHole() {
-        if (!wanted || read == null || !read.begun || marks == null || !marks.mayHaveHoles()) {
+        if (!wanted || read == null || !read.begun || marks == null || position >= read.nextOffset) {
             return List.of();
         }
-        if (position >= read.nextOffset || read.nextOffset < marks.highWatermark()) {
+        StoredBatch last;
+        if (needsFiller()) {
+            last = OutgoingBatches.fillerBefore(
+                    read.nextOffset, read.holeGeneration > 0 ? read.holeGeneration : marks.lastGeneration());
+        } else if (marks.mayHaveHoles() && read.nextOffset >= marks.endOffset(read.committed)) {
+            last = OutgoingBatches.emptyBefore(read.nextOffset, marks.lastGeneration());
+        } else {
             return List.of();
         }
-        StoredBatch empty = OutgoingBatches.emptyBefore(read.nextOffset, marks.lastGeneration());
-        position = empty.nextOffset();
-        return List.of(empty);
+        position = last.nextOffset();
+        return List.of(last);
     }
 
     private void count(long moreBytes) {
@@ -309,8 +320,17 @@ final class FetchedPartition {
         /** The budget ends a read that waits too long, or keeps a chunk too long. The next fetch opens it again. */
         private final UnreadBudget.Account memory = fetcher.openLane(refusal -> giveUp());
 
+        private final boolean committed = fetcher.readsCommitted();
+
         private @Nullable PartitionRead opened;
         private long nextOffset = position;
+
+        /** Whether the holes of the last slice may be aborted batches. */
+        private boolean hasSkipped;
+
+        /** See {@link Slice#lastGeneration}. */
+        private long holeGeneration;
+
         private boolean begun;
         private boolean held;
         private boolean paused;
@@ -357,7 +377,7 @@ final class FetchedPartition {
             // generations.
             boolean namesEpoch = !consistency.isLinearizable() && leaderEpoch > 0 && leaderEpoch < Integer.MAX_VALUE;
             ReadSpec.From from = new ReadSpec.From.Offset(position, namesEpoch ? leaderEpoch : 0);
-            ReadSpec follow = new ReadSpec(from, OptionalLong.empty(), 0, true, freshness);
+            ReadSpec follow = new ReadSpec(from, OptionalLong.empty(), 0, true, freshness.withCommitted(committed));
             opened = fetcher.openRead(partition, follow, memory, this);
             if (read != this) {
                 cancel();
@@ -408,7 +428,7 @@ final class FetchedPartition {
             if (paused) {
                 lookAtMarks();
             }
-            return begun && !atFault && marks != null && nextOffset < marks.highWatermark();
+            return begun && !atFault && marks != null && nextOffset < marks.endOffset(committed);
         }
 
         boolean isDelayed() {
@@ -479,6 +499,8 @@ final class FetchedPartition {
         @Override
         public void onSlice(Slice slice) {
             buffer.addAll(slice.batches());
+            hasSkipped = committed && slice.marks().hasAborted();
+            holeGeneration = slice.lastGeneration();
             onMarks(slice.marks(), slice.nextOffset());
             count(slice.payloadBytes());
             fetcher.onChange();

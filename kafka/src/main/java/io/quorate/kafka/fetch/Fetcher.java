@@ -14,6 +14,7 @@ import io.quorate.node.seam.EventLoop;
 import io.quorate.node.text.PlainName;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -63,6 +64,9 @@ final class Fetcher {
     /** The {@code client.rack} of the latest request; empty if it has none. */
     private String rack = "";
 
+    /** Whether the latest request has the isolation level {@code read_committed}. */
+    private boolean committed;
+
     private Wait wait = Wait.WITHIN_MAX_WAIT;
     private EventLoop.@Nullable Timer timer;
     private EventLoop.@Nullable Timer sweep;
@@ -109,6 +113,7 @@ final class Fetcher {
         maxBytes = Math.max(1, Math.min(asked.maxBytes(), Math.min(share, Math.max(RESPONSE_BYTES, asked.minBytes()))));
         // A longer text is no zone, and is not worth keeping.
         rack = asked.rackId().length() <= PlainName.MAX_CHARS ? asked.rackId() : "";
+        committed = asked.isolationLevel() == IsolationLevel.READ_COMMITTED.id();
         session.limitLeftOut(maxBytes);
         wantedBytes = 0;
         session.partitions().forEach(partition -> wantedBytes += partition.bufferedBytes());
@@ -156,7 +161,7 @@ final class Fetcher {
         if (connection.isClosed()) {
             return;
         }
-        boolean failed = false;
+        boolean urgent = false;
         boolean filling = false;
         boolean held = false;
         long expectedBytes = 0;
@@ -182,9 +187,9 @@ final class Fetcher {
             }
             filling |= partition.isOpen() && !partition.hasBegun() && !partition.isHeld();
             held |= partition.isHeld();
-            failed |= partition.failure().isPresent() || partition.nearReplica().isPresent();
+            urgent |= partition.failure().isPresent() || partition.nearReplica().isPresent() || partition.needsFiller();
         }
-        if (request != null && (wait == Wait.OVER || (!filling && (failed || isDue(request.body(), held))))) {
+        if (request != null && (wait == Wait.OVER || (!filling && (urgent || isDue(request.body(), held))))) {
             answer(request);
         }
     }
@@ -284,6 +289,10 @@ final class Fetcher {
 
     boolean hasRequest() {
         return request != null;
+    }
+
+    boolean readsCommitted() {
+        return committed;
     }
 
     /** Whether the client has named the zone of this node. */

@@ -19,6 +19,7 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -152,10 +153,11 @@ final class ListOffsets {
 
         private void answer(Grant grant, Marks marks) {
             long time = asked.timestamp();
+            boolean committed = whole.request.body().isolationLevel() == IsolationLevel.READ_COMMITTED.id();
             if (asked.currentLeaderEpoch() > marks.generation()) {
                 fail(Errors.UNKNOWN_LEADER_EPOCH);
             } else if (time == LATEST) {
-                succeed(marks.highWatermark(), -1, marks.generation());
+                succeed(marks.endOffset(committed), -1, marks.generation());
             } else if (time == EARLIEST || time == EARLIEST_LOCAL) {
                 succeed(marks.lowWatermark(), -1, -1);
             } else if (time == LATEST_TIERED || time == EARLIEST_PENDING_UPLOAD) {
@@ -165,16 +167,10 @@ final class ListOffsets {
                 RecordSearch search = new RecordSearch(
                         time == MAX_TIMESTAMP ? OptionalLong.empty() : OptionalLong.of(time),
                         context.hasLogAppendTime(partition.topic()));
-                grant.node()
-                        .findRecord(
-                                partition,
-                                search,
-                                orRefuse(
-                                        grant,
-                                        found -> found.ifPresentOrElse(
-                                                match -> succeed(
-                                                        match.offset(), match.timestampMillis(), match.generation()),
-                                                done)));
+                grant.node().findRecord(partition, search, orRefuse(grant, found -> found.filter(
+                                match -> !committed || match.offset() < marks.stableOffset())
+                        .ifPresentOrElse(
+                                match -> succeed(match.offset(), match.timestampMillis(), match.generation()), done)));
             }
         }
 

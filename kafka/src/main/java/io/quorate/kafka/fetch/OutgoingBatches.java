@@ -43,12 +43,18 @@ final class OutgoingBatches {
     private static final int ATTRIBUTES_AT = 21;
     private static final int BASE_TIMESTAMP_AT = 27;
     private static final int MAX_TIMESTAMP_AT = 35;
+    private static final int PRODUCER_ID_AT = 43;
     private static final int STAMPED_BYTES = MAX_TIMESTAMP_AT + Long.BYTES;
     private static final short LOG_APPEND_TIME = 1 << 3;
     private static final byte MAGIC = 2;
 
     /** Each byte of Kafka's value for a missing timestamp, producer, epoch or sequence. */
     private static final byte NONE = -1;
+
+    private static final short TRANSACTIONAL_CONTROL = 0x30;
+
+    /** A control record: its length, no attributes and deltas, the key COMMIT, a value of zeros, and no headers. */
+    private static final byte[] COMMIT_MARKER = {32, 0, 0, 0, 8, 0, 0, 0, 1, 12, 0, 0, 0, 0, 0, 0, 0};
 
     /**
      * Batches of version 2.
@@ -95,11 +101,35 @@ final class OutgoingBatches {
 
     /** A batch without records that ends at this offset, as Kafka's cleaner leaves one at the end of a log. */
     static StoredBatch emptyBefore(long nextOffset, long generation) {
-        ByteBuffer header = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
-        header.putInt(LENGTH_AT, header.capacity() - EPOCH_AT).put(LEADING_BYTES, MAGIC);
-        Arrays.fill(header.array(), BASE_TIMESTAMP_AT, DefaultRecordBatch.RECORDS_COUNT_OFFSET, NONE);
-        putChecksum(header, ByteBuffer.allocate(0));
-        return new StoredBatch(nextOffset - 1, nextOffset, 0, generation, 0, Payload.wrap(header.array()));
+        return endingAt(nextOffset, generation, withHeader(0));
+    }
+
+    /**
+     * A commit marker that ends at this offset, in the place of aborted batches. Every client moves past one, which KafkaJS
+     * does not do for an empty batch. Its producer id is 0, which no producer has.
+     */
+    static StoredBatch fillerBefore(long nextOffset, long generation) {
+        return endingAt(
+                nextOffset,
+                generation,
+                withHeader(COMMIT_MARKER.length)
+                        .putShort(ATTRIBUTES_AT, TRANSACTIONAL_CONTROL)
+                        .putLong(PRODUCER_ID_AT, 0)
+                        .putShort(PRODUCER_ID_AT + Long.BYTES, (short) 0)
+                        .putInt(DefaultRecordBatch.RECORDS_COUNT_OFFSET, 1)
+                        .put(DefaultRecordBatch.RECORD_BATCH_OVERHEAD, COMMIT_MARKER));
+    }
+
+    private static ByteBuffer withHeader(int recordBytes) {
+        ByteBuffer batch = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD + recordBytes);
+        batch.putInt(LENGTH_AT, batch.capacity() - EPOCH_AT).put(LEADING_BYTES, MAGIC);
+        Arrays.fill(batch.array(), BASE_TIMESTAMP_AT, DefaultRecordBatch.RECORDS_COUNT_OFFSET, NONE);
+        return batch;
+    }
+
+    private static StoredBatch endingAt(long nextOffset, long generation, ByteBuffer batch) {
+        putChecksum(batch, ByteBuffer.allocate(0));
+        return new StoredBatch(nextOffset - 1, nextOffset, 0, generation, 0, Payload.wrap(batch.array()));
     }
 
     static boolean isVersion1(StoredBatch batch) {

@@ -3,6 +3,7 @@ package io.quorate.kafka.groups;
 
 import io.quorate.kafka.topics.Brokers;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.TransactionErrors;
 import io.quorate.node.api.GroupApi.Location;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.door.access.Actions;
@@ -15,7 +16,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves FindCoordinator. The node creates the groups' topic for the first request, and waits for an election. */
+/** Serves FindCoordinator. The node creates the coordinators' topic for the first request, and waits for an election. */
 final class FindCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(FindCoordinator.class);
     private static final byte GROUP = 0;
@@ -23,8 +24,9 @@ final class FindCoordinator {
     private static final int NEWEST_OF_KAFKAJS = 2;
     private static final long WARNING_INTERVAL_MILLIS = 60_000;
 
-    private static final String NO_TRANSACTIONS = "Quorate has no transactions, so no user may begin one; remove"
-            + " transactional.id from the producer (idempotence works), or let the application process at least once";
+    private static final String NO_TRANSACTIONS =
+            "this cluster has no transactions below feature level 3, so no user may"
+                    + " begin one; 'quorate cluster status' says which nodes need a newer release";
 
     /** From this version on, a request has several keys. */
     private static final int BATCHES = 4;
@@ -50,11 +52,12 @@ final class FindCoordinator {
 
     private void find(Request<FindCoordinatorRequestData> request, String key, Consumer<Coordinator> done) {
         if (request.body().keyType() == TRANSACTION) {
-            done.accept(refuseTransactions(request, key));
+            findForTransactions(request, key, done);
             return;
         }
         if (request.body().keyType() != GROUP) {
-            done.accept(refused(key, Errors.INVALID_REQUEST, "Quorate has coordinators only for consumer groups"));
+            done.accept(
+                    refused(key, Errors.INVALID_REQUEST, "Quorate has coordinators only for groups and transactions"));
             return;
         }
         request.<Location>enter(
@@ -63,6 +66,19 @@ final class FindCoordinator {
                 result -> result.ifOkOrElse(
                         location -> done.accept(at(key, location.nodeId())),
                         refusal -> done.accept(refused(key, refusal))));
+    }
+
+    private void findForTransactions(Request<?> request, String name, Consumer<Coordinator> done) {
+        request.<Location>enter(
+                Actions.findTransactionCoordinator(name),
+                (grant, answer) -> grant.transactions()
+                        .orRefuse(answer, transactions -> transactions.findCoordinator(name, answer)),
+                result -> result.ifOkOrElse(
+                        location -> done.accept(at(name, location.nodeId())),
+                        refusal -> done.accept(
+                                refusal.reason() == Refusal.Reason.FEATURE_NOT_ENABLED
+                                        ? refuseTransactions(request, name)
+                                        : refused(name, TransactionErrors.of(request, refusal), refusal.message()))));
     }
 
     /**
@@ -84,36 +100,34 @@ final class FindCoordinator {
         return refused(key, error, NO_TRANSACTIONS);
     }
 
-    private Coordinator at(String group, int nodeId) {
+    private Coordinator at(String key, int nodeId) {
         Brokers.Broker target = brokers.of(nodeId).orElse(null);
         if (target == null) {
             return refused(
-                    group,
+                    key,
                     Errors.COORDINATOR_NOT_AVAILABLE,
-                    "node " + nodeId + " coordinates the group, but has no port for Kafka's clients;"
+                    "node " + nodeId + " is the coordinator, but has no port for Kafka's clients;"
                             + " set kafka.listen on every node");
         }
         return new Coordinator()
-                .setKey(group)
+                .setKey(key)
                 .setNodeId(nodeId)
                 .setHost(target.host())
                 .setPort(target.port())
                 .setErrorMessage(null);
     }
 
-    /** Clients repeat this request only after COORDINATOR_NOT_AVAILABLE. */
     private static Coordinator refused(String key, Refusal refusal) {
-        Errors error = ClassicErrors.of(refusal);
-        return refused(
-                key, error == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_NOT_AVAILABLE : error, refusal.message());
+        return refused(key, ClassicErrors.of(refusal), refusal.message());
     }
 
+    /** Clients repeat this request only after COORDINATOR_NOT_AVAILABLE. */
     private static Coordinator refused(String key, Errors error, String message) {
         return new Coordinator()
                 .setKey(key)
                 .setNodeId(-1)
                 .setPort(-1)
-                .setErrorCode(error.code())
+                .setErrorCode((error == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_NOT_AVAILABLE : error).code())
                 .setErrorMessage(message);
     }
 

@@ -3,22 +3,27 @@ package io.quorate.kafka.records;
 
 import io.quorate.kafka.wire.ErrorCodes;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.TransactionErrors;
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Result;
 import io.quorate.node.door.access.Actions;
 import java.security.SecureRandom;
+import java.util.Optional;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Gives an idempotent producer its id. The id is random, so any node answers alone and stores nothing. */
+/**
+ * Gives a producer its id. That of an idempotent one is random, so any node answers alone and stores nothing. A
+ * transactional one gets it from the coordinator of its name.
+ */
 final class InitProducerId {
     private final SecureRandom random = new SecureRandom();
 
     void serve(Request<InitProducerIdRequestData> request) {
         String transactionalId = request.body().transactionalId();
         if (transactionalId != null && !transactionalId.isEmpty()) {
-            // FindCoordinator has told the reason. This response has no text, and no client retries this error.
-            request.answer(refusal(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
+            takeName(request, transactionalId);
             return;
         }
         request.<Long>enter(
@@ -30,6 +35,26 @@ final class InitProducerId {
                                 refused.retryMayHelp(true)
                                         ? Errors.COORDINATOR_LOAD_IN_PROGRESS
                                         : ErrorCodes.ofCluster(refused)))));
+    }
+
+    private static void takeName(Request<InitProducerIdRequestData> request, String name) {
+        InitProducerIdRequestData body = request.body();
+        Optional<ProducerEpoch> current = body.producerId() == -1
+                ? Optional.empty()
+                : Optional.of(new ProducerEpoch(body.producerId(), body.producerEpoch()));
+        String user = request.caller().user().orElse("");
+        request.<ProducerEpoch>enterWithinQuota(
+                Actions.initTransaction(name),
+                (grant, answer) -> grant.transactions()
+                        .orRefuse(
+                                answer,
+                                transactions ->
+                                        transactions.init(name, user, body.transactionTimeoutMs(), current, answer)),
+                result -> result.ifOkOrElse(
+                        producer -> request.answer(new InitProducerIdResponseData()
+                                .setProducerId(producer.id())
+                                .setProducerEpoch((short) producer.epoch())),
+                        refused -> TransactionErrors.refuse(request, refused, InitProducerId::refusal)));
     }
 
     private static InitProducerIdResponseData refusal(Errors error) {

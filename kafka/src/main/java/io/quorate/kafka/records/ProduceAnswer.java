@@ -4,6 +4,8 @@ package io.quorate.kafka.records;
 import io.quorate.kafka.topics.Brokers;
 import io.quorate.kafka.wire.Request;
 import io.quorate.node.api.Topology;
+import io.quorate.node.api.TransactionRef;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -17,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class ProduceAnswer {
     static final int FIRST_VERSION_WITH_IDS = 13;
 
+    private static final int FIRST_VERSION_THAT_ENLISTS = 12;
     private static final int FIRST_VERSION_WITH_HINTS = 10;
     private static final int MIN_TIMEOUT_MILLIS = 1_000;
 
@@ -38,6 +41,13 @@ final class ProduceAnswer {
         this.brokers = brokers;
         this.startNanos = startNanos;
         this.onComplete = onComplete;
+    }
+
+    /** The transaction to which the request's transactional batches belong. */
+    TransactionRef transaction() {
+        return new TransactionRef(
+                Objects.requireNonNullElse(request.body().transactionalId(), ""),
+                request.version() >= FIRST_VERSION_THAT_ENLISTS);
     }
 
     void countUp() {

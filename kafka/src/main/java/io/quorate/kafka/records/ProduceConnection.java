@@ -8,8 +8,11 @@ import io.quorate.kafka.wire.KeyedRows;
 import io.quorate.kafka.wire.Request;
 import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Budget;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.Topology;
+import io.quorate.node.api.TransactionRef;
+import io.quorate.node.api.TransactionRefusals;
 import io.quorate.node.door.stream.AppendSession;
 import io.quorate.node.door.stream.OpenStreams;
 import io.quorate.node.seam.EventLoop;
@@ -182,9 +185,18 @@ final class ProduceConnection {
         if (failure.isPresent()) {
             answer.fail(result, failure.get());
         } else if (!connection.isClosed()) {
-            answer.countUp();
             ProducePayloads.Taken batch = ProducePayloads.take(data.records());
-            append(partition, new ProduceBatch(batch.payload(), batch.verified(), answer, result));
+            Optional<TransactionRef> transaction =
+                    batch.transactional() ? Optional.of(answer.transaction()) : Optional.empty();
+            Optional<Refusal> badName = transaction.flatMap(named -> TransactionRefusals.checkName(named.name()));
+            if (badName.isPresent()) {
+                answer.fail(
+                        result,
+                        new ProduceFailure(Errors.INVALID_RECORD, badName.get().message()));
+            } else {
+                answer.countUp();
+                append(partition, new ProduceBatch(batch.payload(), batch.verified(), transaction, answer, result));
+            }
         }
     }
 
@@ -225,10 +237,15 @@ final class ProduceConnection {
         return loop.clock().nanoTime();
     }
 
-    AppendSession openSession(ProduceLane lane) {
+    AppendSession openSession(ProduceLane lane, Optional<TransactionRef> transaction) {
         return connection
                 .door()
-                .openAppend(connection.caller().orElseThrow(), lane.partition, OptionalLong.empty(), lane);
+                .openAppend(connection.caller().orElseThrow(), lane.partition, OptionalLong.empty(), transaction, lane);
+    }
+
+    /** The error after which this client aborts its transaction, and asks for a new epoch. It gives up at the other. */
+    Errors errorOfAborted() {
+        return connection.isLibrdkafka() ? Errors.UNKNOWN_PRODUCER_ID : Errors.INVALID_PRODUCER_EPOCH;
     }
 
     /**

@@ -2,6 +2,7 @@
 package io.quorate.kafka.records;
 
 import io.quorate.kafka.wire.ErrorCodes;
+import io.quorate.kafka.wire.TransactionErrors;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Topology;
 import java.util.Map;
@@ -26,8 +27,9 @@ record ProduceFailure(Errors error, String message, Topology.Leader leader) {
         Errors error =
                 switch (refusal.reason()) {
                     case LEADERSHIP_LOST -> Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
-                    case NO_QUORUM -> Errors.NOT_ENOUGH_REPLICAS;
+                    case NO_QUORUM, TRANSACTION_PENDING -> Errors.NOT_ENOUGH_REPLICAS;
                     case INVALID_ARGUMENT, FORBIDDEN -> Errors.INVALID_TOPIC_EXCEPTION;
+                    case PERMISSION_DENIED -> TransactionErrors.denied(refusal);
                     case TOPIC_RECREATED -> Errors.UNKNOWN_TOPIC_ID;
                     case FEATURE_NOT_ENABLED -> Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT;
                     default -> ErrorCodes.ofTopic(refusal);

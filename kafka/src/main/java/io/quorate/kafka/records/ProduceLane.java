@@ -8,10 +8,12 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.door.stream.AppendSession;
 import io.quorate.node.door.stream.IncomingBatch;
 import io.quorate.wire.BatchHeader;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +65,9 @@ final class ProduceLane implements AppendSession.Outlet {
 
     /** The latest session, which may have ended. */
     private @Nullable AppendSession session;
+
+    /** All batches of that session belong to this transaction, or to none. */
+    private Optional<TransactionRef> transaction = Optional.empty();
 
     private long generation;
 
@@ -129,7 +134,15 @@ final class ProduceLane implements AppendSession.Outlet {
                 connection.onProgress(this);
             } else if (state == State.CLOSED) {
                 state = State.OPENING;
-                session = connection.openSession(this);
+                transaction = waiting.element().transaction();
+                session = connection.openSession(this, transaction);
+            } else if (state == State.OPEN
+                    && !transaction.equals(waiting.element().transaction())) {
+                if (!proposed.isEmpty()) {
+                    return;
+                }
+                session().cancel();
+                state = State.CLOSED;
             } else if (state == State.OPEN && session().wantsBatch()) {
                 offer();
             } else {
@@ -235,6 +248,8 @@ final class ProduceLane implements AppendSession.Outlet {
             rest(refusal.retryAfterMillis());
         } else if (reason == Reason.OUT_OF_SEQUENCE || reason == Reason.UNKNOWN_PRODUCER) {
             refuseSequence(batch, refusal);
+        } else if (reason == Reason.TRANSACTION_ABORTED) {
+            fail(new ProduceFailure(connection.errorOfAborted(), refusal.message()));
         } else if (reason == Reason.CORRUPT_BATCH) {
             fail(new ProduceFailure(ProducePayloads.errorOfCorrupt(batch.payload()), refusal.message()));
         } else if (reason == Reason.NO_QUORUM && awaited != null && !awaited.explainsGapBefore(batch.header())) {

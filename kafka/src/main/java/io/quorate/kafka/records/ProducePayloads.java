@@ -25,6 +25,7 @@ final class ProducePayloads {
     private static final int MAGIC_AT = 16;
     private static final int CRC_AT = 17;
     private static final int ATTRIBUTES_AT = 21;
+    private static final int PRODUCER_ID_AT = 43;
     private static final int HEADER_BYTES = 61;
     private static final int TRANSACTIONAL = 0x10;
     private static final int CONTROL = 0x20;
@@ -32,8 +33,12 @@ final class ProducePayloads {
     /** Room for the other fields of a request with one batch. */
     private static final int MAX_ENVELOPE_BYTES = 1 << 10;
 
-    /** A batch in the place of the records from which it was taken. */
-    record Taken(Payload payload, boolean verified) implements BaseRecords {
+    /**
+     * A batch in the place of the records from which it was taken.
+     *
+     * @param transactional whether it had that bit, which no stored batch has
+     */
+    record Taken(Payload payload, boolean verified, boolean transactional) implements BaseRecords {
         @Override
         public int sizeInBytes() {
             return payload.size();
@@ -51,8 +56,9 @@ final class ProducePayloads {
     static void prepare(ProduceRequestData request) {
         request.topicData().forEach(topic -> topic.partitionData().forEach(data -> {
             if (check(data.records()).isEmpty()) {
-                Payload batch = take(data.records()).payload();
-                data.setRecords(new Taken(batch, IncomingBatch.isIntact(batch)));
+                Taken batch = take(data.records());
+                data.setRecords(
+                        new Taken(batch.payload(), IncomingBatch.isIntact(batch.payload()), batch.transactional()));
             }
         }));
     }
@@ -62,7 +68,30 @@ final class ProducePayloads {
     }
 
     static Taken take(BaseRecords checked) {
-        return checked instanceof Taken taken ? taken : new Taken(take(bytesOf(checked)), false);
+        if (checked instanceof Taken taken) {
+            return taken;
+        }
+        ByteBuffer records = bytesOf(checked);
+        boolean transactional = clearTransactional(records);
+        return new Taken(take(records), false, transactional);
+    }
+
+    /** Returns whether the bit was set. A damaged batch stays as it is, since a new checksum would hide the damage. */
+    private static boolean clearTransactional(ByteBuffer records) {
+        int at = records.position();
+        short attributes = records.getShort(at + ATTRIBUTES_AT);
+        boolean isSet = (attributes & TRANSACTIONAL) != 0;
+        if (isSet && checksumOf(records) == records.getInt(at + CRC_AT)) {
+            records.putShort(at + ATTRIBUTES_AT, (short) (attributes & ~TRANSACTIONAL));
+            records.putInt(at + CRC_AT, checksumOf(records));
+        }
+        return isSet;
+    }
+
+    private static int checksumOf(ByteBuffer batch) {
+        CRC32C crc = new CRC32C();
+        crc.update(batch.duplicate().position(batch.position() + ATTRIBUTES_AT));
+        return (int) crc.getValue();
     }
 
     private static ByteBuffer bytesOf(@Nullable BaseRecords records) {
@@ -95,9 +124,9 @@ final class ProducePayloads {
         if ((attributes & CONTROL) != 0) {
             return invalid("clients may not write control batches");
         }
-        return (attributes & TRANSACTIONAL) == 0
+        return (attributes & TRANSACTIONAL) == 0 || records.getLong(at + PRODUCER_ID_AT) != -1
                 ? Optional.empty()
-                : invalid("the batch is transactional, but Quorate has no transactions; remove transactional.id");
+                : invalid("the batch is transactional, but has no producer id");
     }
 
     /**
@@ -120,9 +149,7 @@ final class ProducePayloads {
     /** The error for a batch that the partition calls corrupt. A retry helps only if it was damaged on its way. */
     static Errors errorOfCorrupt(Payload batch) {
         ByteBuffer bytes = batch.asReadOnlyBuffer();
-        CRC32C crc = new CRC32C();
-        crc.update(batch.array(), batch.arrayOffset() + ATTRIBUTES_AT, batch.size() - ATTRIBUTES_AT);
-        return (int) crc.getValue() == bytes.getInt(CRC_AT) ? Errors.INVALID_RECORD : Errors.CORRUPT_MESSAGE;
+        return checksumOf(bytes) == bytes.getInt(CRC_AT) ? Errors.INVALID_RECORD : Errors.CORRUPT_MESSAGE;
     }
 
     private static Optional<ProduceFailure> invalid(String message) {

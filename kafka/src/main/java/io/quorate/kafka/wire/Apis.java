@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -76,8 +77,17 @@ public final class Apis {
 
     /** Tells clients that one of Kafka's features is on at this level. */
     public void addFeature(String name, int level) {
+        addFeature(name, level, () -> true);
+    }
+
+    /** @param isOn once true, it stays true */
+    public void addFeature(String name, int level, BooleanSupplier isOn) {
         features.add(response -> {
-            response.setFinalizedFeaturesEpoch(0);
+            if (!isOn.getAsBoolean()) {
+                return;
+            }
+            // A running Java client takes a new feature only with a higher epoch.
+            response.setFinalizedFeaturesEpoch(response.finalizedFeatures().size());
             response.supportedFeatures()
                     .add(new ApiVersionsResponseData.SupportedFeatureKey()
                             .setName(name)

@@ -5,6 +5,7 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TransactionApi;
 import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.door.access.Caller;
@@ -62,6 +63,7 @@ public final class Connection {
     private final Socket socket;
     private final ProduceFrames produces;
     private final Origin origin;
+    private final TransactionApi.Connection identity;
     /** The answer to every login, if the port has not admitted this connection. */
     private final Optional<Refusal> barred;
 
@@ -109,6 +111,7 @@ public final class Connection {
         this.inbox = new Inbox(new FrameRules(), memory, produces::release);
         this.outbox = new Outbox(socket, loop, door().unread(), advance, this::close);
         this.activeNanos = loop.clock().nanoTime();
+        this.identity = new TransactionApi.Connection(++all.accepted, activeNanos);
     }
 
     Socket.Listener start() {
@@ -118,6 +121,11 @@ public final class Connection {
 
     public Origin origin() {
         return origin;
+    }
+
+    /** By this, a coordinator recognises a late request of a classic transaction. */
+    public TransactionApi.Connection identity() {
+        return identity;
     }
 
     /** Empty until the client has logged in, or has been let in without credentials. */

@@ -40,6 +40,9 @@ public final class OpenConnections implements Protocol.Connections {
     final RequestMemory memory;
     final int maxFrameBytes;
 
+    /** The connections since the node's start. */
+    long accepted;
+
     private final Set<Connection> open = new LinkedHashSet<>();
     private final AtomicLong cutBytes = new AtomicLong();
     private boolean shutDown;

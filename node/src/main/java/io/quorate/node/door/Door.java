@@ -11,6 +11,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.Topology;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.door.access.Action;
@@ -162,6 +163,16 @@ public final class Door {
     public AppendSession openAppend(
             Caller caller, TopicPartition partition, OptionalLong generation, AppendSession.Outlet outlet) {
         return streams.openAppend(caller, partition, generation, outlet);
+    }
+
+    /** Like the other one, for batches that may belong to a transaction. The caller needs the right to write its name. */
+    public AppendSession openAppend(
+            Caller caller,
+            TopicPartition partition,
+            OptionalLong generation,
+            Optional<TransactionRef> transaction,
+            AppendSession.Outlet outlet) {
+        return streams.openAppend(caller, partition, generation, transaction, outlet);
     }
 
     /**

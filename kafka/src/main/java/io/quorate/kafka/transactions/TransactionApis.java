@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.transactions;
+
+import io.quorate.kafka.wire.Apis;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.protocol.port.Protocol;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.EndTxnRequestData;
+
+/** Lists the APIs that only transactions use. */
+public final class TransactionApis {
+    private TransactionApis() {}
+
+    public static void addTo(Apis apis, Protocol.Host host) {
+        // Only brokers send the later versions.
+        apis.add(AddPartitionsToTxnRequestData.class, 0, 3, ProducerRequests::addPartitions);
+        apis.add(AddOffsetsToTxnRequestData.class, 0, 4, ProducerRequests::addOffsets);
+        apis.add(EndTxnRequestData.class, 0, 5, ProducerRequests::end);
+        apis.addFeature("transaction.version", 2, () -> host.door().has(Feature.TRANSACTIONS));
+    }
+}
