@@ -288,7 +288,8 @@ final class AdmittedNode {
                 metadata,
                 replicas,
                 questions,
-                new KnownBreaks(loop, time, questions, leaders, peers, life));
+                new KnownBreaks(loop, time, questions, leaders, peers, life),
+                transactions.coordinators());
         missingLogs = new MissingLogs(life, replicas.reports(), warnings);
         replicas.campaigns().holdBelow(life.get().groupId());
         firstLeaders = new FirstLeaders(self, replicas.campaigns(), this::registry, questions, peers);

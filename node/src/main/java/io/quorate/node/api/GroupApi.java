@@ -40,7 +40,22 @@ public interface GroupApi {
     /** Answers with the offsets that the group has after the commit, in the order of the request. */
     void commit(GroupOffsets.Commit commit, Consumer<Result<List<Long>>> answer);
 
-    /** @param topics empty selects the topics for which the group has offsets or members */
+    /**
+     * Like {@link #commit}, but the offsets count only if the producer's open transaction commits. Until it ends, no other
+     * member gets these partitions, and a reset or a deletion is refused as TRANSACTION_PENDING. Answers with the offsets
+     * of the request. {@link TransactionApi} has further refusals.
+     */
+    void stage(
+            GroupOffsets.Commit commit,
+            TransactionRef transaction,
+            ProducerEpoch producer,
+            Consumer<Result<List<Long>>> answer);
+
+    /**
+     * Refuses as TRANSACTION_PENDING if the group has no members, and staged offsets in a topic that the request names.
+     *
+     * @param topics empty selects the topics for which the group has offsets or members
+     */
     void offsets(String group, List<String> topics, boolean withLag, Consumer<Result<GroupOffsets>> answer);
 
     void reset(GroupOffsets.Reset reset, Consumer<Result<GroupOffsets>> answer);

@@ -42,6 +42,28 @@ public interface OffsetApi {
     void replace(String group, Sender sender, List<Offset> offsets, Consumer<Result<List<Optional<Refusal>>>> answer);
 
     /**
+     * Like {@link #replace}, but the offsets count only if the producer's open transaction commits. A later commit wins.
+     * A sender that is no member may do this beside Kafka's members. {@link TransactionApi} has further refusals.
+     *
+     * @param connection matters only unless the request enlists. One that is older than the coordinator's term, or than
+     *     another one of this producer, is refused as OLD_CONNECTION, and the protocol must close it
+     */
+    void stage(
+            String group,
+            Sender sender,
+            List<Offset> offsets,
+            TransactionRef transaction,
+            ProducerEpoch producer,
+            TransactionApi.Connection connection,
+            Consumer<Result<List<Optional<Refusal>>>> answer);
+
+    /** @param pending the partitions whose offsets an open transaction may change; the client must ask for them again */
+    record Stable(List<Offset> offsets, List<TopicPartition> pending) {}
+
+    /** Like {@link #fetch}, and says which offsets are not stable. */
+    void fetchStable(String group, Sender sender, Predicate<String> topics, Consumer<Result<Stable>> answer);
+
+    /**
      * Answers with the offsets of the group, among them every acknowledged commit; with none if there is no such group.
      * It checks the sender only if that is a member.
      *

@@ -12,6 +12,7 @@ import io.quorate.node.api.ClassicGroupApi;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupMembers.Assigned;
 import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.recovery.Plan;
@@ -221,6 +222,32 @@ class GroupsAfterBreakTest {
         operator.stopAll();
         cluster.all().stream().filter(node -> node != survivor).forEach(VirtualNode::loseDisk);
         operator.recover(operator.planFrom(survivor.id().value()), survivor.id().value());
+    }
+
+    @Test
+    @DisplayName("goes back if it was staged at the break, and its transaction commits afterwards")
+    void staged() {
+        TransactionalWriter writer = new TransactionalWriter(cluster, "teller");
+        group.commit(orders, 1).value();
+        group.stage(writer, orders, SEEN).value();
+        long groupId = VirtualCluster.valueOf(home.api().topic(GroupApi.TOPIC))
+                .partitions()
+                .get(group.location().partition())
+                .groupId();
+        cluster.network()
+                .speak((from, to, message) -> message instanceof PeerMessage.ForGroup raft && raft.groupId() == groupId
+                        ? new PeerMessage.SignOfLife()
+                        : message);
+        cluster.run(3_000);
+        writer.<ProducerEpoch>askOnce(
+                writer.coordinator(), (api, answer) -> api.commit(writer.name, writer.producer, answer));
+        Plan plan = loseNewRecords();
+        cluster.network().speak((from, to, message) -> message);
+
+        operator.recover(plan, 1, 2, 3);
+        append(2 * SEEN);
+
+        assertEquals(KEPT, fetched());
     }
 
     @Test

@@ -20,6 +20,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.VirtualCluster.Answer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -99,6 +100,14 @@ final class VirtualGroup {
 
     Answer<List<Optional<Refusal>>> replace(OffsetApi.Sender sender, OffsetApi.Offset... offsets) {
         return ask((api, answer) -> api.kafkaOffsets().replace(name, sender, List.of(offsets), answer));
+    }
+
+    Answer<List<Long>> stage(TransactionalWriter writer, TopicPartition partition, long offset) {
+        return stage(writer, commitOf(partition, offset, ""));
+    }
+
+    Answer<List<Long>> stage(TransactionalWriter writer, Commit commit) {
+        return ask((api, answer) -> api.stage(commit, new TransactionRef(writer.name, true), writer.producer, answer));
     }
 
     Answer<List<OffsetApi.Offset>> fetch(OffsetApi.Sender sender) {

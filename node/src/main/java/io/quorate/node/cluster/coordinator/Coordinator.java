@@ -6,6 +6,7 @@ import io.quorate.node.api.GroupMembers.Hello;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorType;
 import io.quorate.node.cluster.coordinator.state.Command;
@@ -16,6 +17,7 @@ import io.quorate.node.cluster.coordinator.state.GroupRefusals;
 import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
 import io.quorate.node.cluster.coordinator.state.Member;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.transaction.TransactionCoordinators;
 import io.quorate.node.seam.EventLoop;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -51,6 +53,7 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
     private final Expiry expiry;
     private final GroupJournal journal;
     private final ClassicCoordinator classic;
+    private final Staging staging;
     private final GroupReports reports;
     private final AssignmentPlan.Room room = new AssignmentPlan.Room();
 
@@ -68,7 +71,8 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
             GroupStateMachine machine,
             CommandLog<Command, Effect> log,
             TopicCatalog catalog,
-            GroupSettings settings) {
+            GroupSettings settings,
+            TransactionCoordinators transactions) {
         this.replica = replica;
         this.loop = replica.context().loop();
         this.machine = machine;
@@ -80,6 +84,7 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
                 new GroupJournal(replica.name().groupId(), replica.context().observer());
         this.classic = new ClassicCoordinator(replica, machine, log, settings.patienceMillis());
         this.heartbeats = new HeartbeatCoordinator(machine, log, catalog, room, live);
+        this.staging = new Staging(replica, log, transactions);
         this.reports = new GroupReports(replica, machine, catalog, expiry, live, classic);
     }
 
@@ -91,6 +96,10 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
 
     public HeartbeatCoordinator heartbeats() {
         return heartbeats;
+    }
+
+    public Staging staging() {
+        return staging;
     }
 
     /** From the applied state, without asking a majority. */
@@ -112,16 +121,13 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
         log.confirm(() -> answer.accept(query.apply(reports)), refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 
-    /** See {@link OffsetApi#fetch}. */
+    /** See {@link OffsetApi#fetchStable}. */
     public void fetch(
-            String name,
-            OffsetApi.Sender sender,
-            Predicate<String> topics,
-            Consumer<Result<List<OffsetApi.Offset>>> answer) {
+            String name, OffsetApi.Sender sender, Predicate<String> topics, Consumer<Result<OffsetApi.Stable>> answer) {
         read(confirmed -> offsetsOf(name, sender, topics), answer);
     }
 
-    private Result<List<OffsetApi.Offset>> offsetsOf(String name, OffsetApi.Sender sender, Predicate<String> topics) {
+    private Result<OffsetApi.Stable> offsetsOf(String name, OffsetApi.Sender sender, Predicate<String> topics) {
         Optional<Group> group = machine.group(name);
         Optional<Refusal> fenced =
                 sender.isMember() ? group.flatMap(found -> EpochRules.whyNoMember(found, sender)) : Optional.empty();
@@ -133,7 +139,12 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
                 .filter(partition -> topics.test(partition.topic()))
                 .ifPresent(partition -> offsets.add(
                         new OffsetApi.Offset(partition, stored.offset(), stored.leaderEpoch(), stored.text())))));
-        return new Result.Ok<>(offsets);
+        List<TopicPartition> pending = group.stream()
+                .flatMap(found -> found.staged().keySet().stream())
+                .flatMap(id -> catalog.name(id).stream())
+                .filter(partition -> topics.test(partition.topic()))
+                .toList();
+        return new Result.Ok<>(new OffsetApi.Stable(offsets, pending));
     }
 
     /** Describes the groups without asking a majority, for metrics. */
@@ -192,6 +203,9 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
         }
         // Sessions come first, because the answer to a join needs the session of the new member.
         changed.forEach(this::refresh);
+        if (commands.stream().anyMatch(applied -> applied.command() instanceof Command.End)) {
+            List.copyOf(live.values()).forEach(LiveGroup::onUnstaged);
+        }
     }
 
     private void refresh(String name) {
@@ -255,6 +269,7 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
         journal.renewAllowance();
         onRegistryChanged();
         expiry.check(machine.groups());
+        staging.housekeep(machine.groups());
     }
 
     /** Ends all streams and requests, because this node does not lead any more. The members keep their leases. */
@@ -264,5 +279,6 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
         live.values().forEach(group -> group.end(member -> log.moved()));
         live.clear();
         classic.stop();
+        staging.stop();
     }
 }

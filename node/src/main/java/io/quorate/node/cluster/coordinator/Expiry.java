@@ -27,9 +27,9 @@ final class Expiry {
         this.log = log;
     }
 
-    /** Returns the time from which the group may expire; 0 while it has members. */
+    /** Returns the time from which the group may expire; 0 while it has members or staged offsets. */
     long dueMillis(Group group) {
-        if (!group.members().isEmpty()) {
+        if (!group.members().isEmpty() || !group.staged().isEmpty()) {
             return 0;
         }
         return (isDated(group) ? group.usedMillis() : time.millis()) + settings.expiryMillis();
@@ -52,6 +52,7 @@ final class Expiry {
     void check(Collection<Group> groups) {
         groups.stream()
                 .filter(group -> group.members().isEmpty())
+                .filter(group -> group.staged().isEmpty())
                 .flatMap(group -> decide(group).stream())
                 .limit(MAX_AT_ONCE)
                 .forEach(command -> log.submit(command, result -> {}));

@@ -12,13 +12,15 @@ import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.replication.transaction.TransactionCoordinators;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.Payload;
 import java.util.List;
 import java.util.function.BiConsumer;
 
 /** Describes the coordinators of consumer groups to their runtime. */
-public record GroupCoordinatorType(ReplicaContext node, GroupSettings settings, TopicCatalog catalog)
+public record GroupCoordinatorType(
+        ReplicaContext node, GroupSettings settings, TopicCatalog catalog, TransactionCoordinators transactions)
         implements CoordinatorType<GroupStateMachine, Command, Effect, Coordinator> {
     private static final int CREATION_QUESTION = 1;
 
@@ -62,6 +64,6 @@ public record GroupCoordinatorType(ReplicaContext node, GroupSettings settings, 
 
     @Override
     public Coordinator begin(Replica replica, GroupStateMachine machine, CommandLog<Command, Effect> log) {
-        return new Coordinator(replica, machine, log, catalog, settings);
+        return new Coordinator(replica, machine, log, catalog, settings, transactions);
     }
 }

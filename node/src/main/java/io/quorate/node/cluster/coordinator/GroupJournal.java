@@ -23,7 +23,9 @@ final class GroupJournal {
     }
 
     void record(Command command, Effect effect) {
-        if (command instanceof Command.Commit commit) {
+        if (command instanceof Command.Stage stage) {
+            record(stage.commit(), effect);
+        } else if (command instanceof Command.Commit commit) {
             observer.onOffsetsCommitted(commit.offsets().size());
         } else if (command instanceof Command.Replace replace) {
             observer.onOffsetsCommitted(replace.offsets().size());

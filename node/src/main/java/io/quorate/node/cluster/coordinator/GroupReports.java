@@ -76,10 +76,22 @@ public final class GroupReports {
             return find(name).map(group -> new GroupOffsets(group.generation(), positions(group, topicsOf(group))));
         }
         SortedSet<String> sorted = new TreeSet<>(topics);
+        Optional<Group> unstable = machine.group(name).filter(group -> isUnstable(group, sorted));
+        if (unstable.isPresent()) {
+            return new Result.Refused<>(GroupRefusals.staged(unstable.get()));
+        }
         return new Result.Ok<>(machine.group(name)
                 .map(group -> new GroupOffsets(group.generation(), positions(group, sorted)))
                 .orElseGet(() -> new GroupOffsets(
                         0, partitionsOf(sorted).map(GroupReports::unused).toList())));
+    }
+
+    /** A consumer that is no member starts at the offsets that it gets. Members get theirs with their partitions. */
+    private boolean isUnstable(Group group, SortedSet<String> topics) {
+        return group.members().isEmpty()
+                && group.staged().keySet().stream()
+                        .flatMap(partition -> catalog.name(partition).stream())
+                        .anyMatch(partition -> topics.contains(partition.topic()));
     }
 
     public Result<GroupDescription> describe(String name) {

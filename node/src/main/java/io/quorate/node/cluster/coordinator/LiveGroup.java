@@ -23,8 +23,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,9 @@ final class LiveGroup {
     private final long patientUntilNanos;
 
     private Group group;
+    /** The members that own a partition and are not told so yet; see {@link #isWithheld}. */
+    private final Set<String> keptWaiting = new TreeSet<>();
+
     private boolean assigning;
     private boolean ended;
 
@@ -141,13 +146,42 @@ final class LiveGroup {
             log.submit(step.get(), this::onAssigned);
         }
         Map<String, SortedMap<Long, Ownership>> owned = new TreeMap<>();
-        group.owners().forEach((partition, owner) -> owned.computeIfAbsent(owner.member(), member -> new TreeMap<>())
-                .put(partition, owner));
+        keptWaiting.clear();
+        group.owners().forEach((partition, owner) -> {
+            if (isWithheld(partition, owner)) {
+                keptWaiting.add(owner.member());
+            } else {
+                owned.computeIfAbsent(owner.member(), member -> new TreeMap<>()).put(partition, owner);
+            }
+        });
         sessions.forEach((member, session) -> {
-            if (session.update(owned.getOrDefault(member, Collections.emptySortedMap()), plan.isAwaitedBy(member))) {
+            if (session.update(owned.getOrDefault(member, Collections.emptySortedMap()), awaitsMore(member))) {
                 session.tell(assignmentOf(session));
             }
         });
+    }
+
+    /**
+     * An assignment carries the committed offset, which an earlier owner's transaction may still change. Kafka's members
+     * fetch their offsets, and wait there.
+     */
+    private boolean isWithheld(long partition, Ownership owner) {
+        return !group.staged().isEmpty()
+                && !owner.isRevoked()
+                && !group.hasSubscribers()
+                && group.stagedIn(partition).stream()
+                        .anyMatch(staged -> staged.offset().generation() != owner.grantedIn());
+    }
+
+    private boolean awaitsMore(String member) {
+        return plan.isAwaitedBy(member) || keptWaiting.contains(member);
+    }
+
+    /** Call it when offsets may have ceased to be staged. */
+    void onUnstaged() {
+        if (!keptWaiting.isEmpty()) {
+            advance();
+        }
     }
 
     /** After a shortage the next sweep tries again. An immediate retry would only fail again. */
@@ -171,10 +205,7 @@ final class LiveGroup {
             }
         });
         return new Assignment(
-                group.generation(),
-                partitions,
-                plan.isAwaitedBy(session.member().id()),
-                handover);
+                group.generation(), partitions, awaitsMore(session.member().id()), handover);
     }
 
     private Assigned assigned(TopicPartition partition, Ownership owner) {

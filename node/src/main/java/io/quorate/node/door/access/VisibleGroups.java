@@ -8,7 +8,9 @@ import io.quorate.node.api.GroupMembers;
 import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.api.HeartbeatApi;
 import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TransactionRef;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -78,6 +80,15 @@ record VisibleGroups(GroupApi all, Grant grant) implements GroupApi {
     @Override
     public void commit(GroupOffsets.Commit commit, Consumer<Result<List<Long>>> answer) {
         all.commit(commit, answer);
+    }
+
+    @Override
+    public void stage(
+            GroupOffsets.Commit commit,
+            TransactionRef transaction,
+            ProducerEpoch producer,
+            Consumer<Result<List<Long>>> answer) {
+        all.stage(commit, transaction, producer, answer);
     }
 
     @Override

@@ -2,8 +2,12 @@
 package io.quorate.node.door.access;
 
 import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.api.TransactionRef;
+import io.quorate.node.cluster.security.Operation;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -24,6 +28,35 @@ record VisibleOffsets(OffsetApi all, Grant grant) implements OffsetApi {
     public void replace(
             String group, Sender sender, List<Offset> offsets, Consumer<Result<List<Optional<Refusal>>>> answer) {
         all.replace(group, sender, offsets, answer);
+    }
+
+    @Override
+    public void fetchStable(String group, Sender sender, Predicate<String> topics, Consumer<Result<Stable>> answer) {
+        all.fetchStable(
+                group,
+                sender,
+                topics,
+                result -> answer.accept(result.map(whole -> grant.show(whole, VisibleOffsets::ofStable))));
+    }
+
+    private static Stable ofStable(Stable all, Viewer viewer) {
+        return new Stable(
+                VisibleParts.ofStored(all.offsets(), viewer),
+                all.pending().stream()
+                        .filter(partition -> viewer.sees(Right.topic(Operation.DESCRIBE, partition.topic())))
+                        .toList());
+    }
+
+    @Override
+    public void stage(
+            String group,
+            Sender sender,
+            List<Offset> offsets,
+            TransactionRef transaction,
+            ProducerEpoch producer,
+            TransactionApi.Connection connection,
+            Consumer<Result<List<Optional<Refusal>>>> answer) {
+        all.stage(group, sender, offsets, transaction, producer, connection, answer);
     }
 
     @Override

@@ -33,8 +33,7 @@ public final class MarkerCodec {
         if (marker instanceof Marker.Begin begin) {
             write(out.number(BEGIN), begin.name(), begin.producer(), begin.number());
         } else if (marker instanceof Marker.End end) {
-            out.number(END).number(end.end().producerId()).number(end.end().number());
-            out.flag(end.end().commit());
+            write(out.number(END), end.end());
         } else if (marker instanceof Marker.AbortPage page) {
             write(out.number(PAGE), page.ranges());
         } else {
@@ -46,7 +45,7 @@ public final class MarkerCodec {
         int kind = in.integer();
         return switch (kind) {
             case BEGIN -> new Marker.Begin(in.text(), readProducer(in), in.number());
-            case END -> new Marker.End(new TransactionEnd(in.number(), in.number(), in.flag()));
+            case END -> new Marker.End(readEnd(in));
             case PAGE -> new Marker.AbortPage(readRanges(in));
             case RESTATE -> new Marker.Restate(readState(in));
             default -> throw in.unreadable("a marker of kind " + kind);
@@ -54,9 +53,7 @@ public final class MarkerCodec {
     }
 
     public static void write(FieldWriter out, TransactionTable.State state) {
-        out.list(state.open(), open -> write(out, open.name(), open.producer(), open.number())
-                .number(open.firstOffset())
-                .number(open.beganMillis()));
+        out.list(state.open(), open -> write(out, open));
         write(out, state.aborted());
         out.list(state.pages(), page -> out.number(page.index())
                 .number(page.firstOffset())
@@ -66,7 +63,7 @@ public final class MarkerCodec {
 
     public static TransactionTable.State readState(FieldReader in) {
         return new TransactionTable.State(
-                in.list(() -> new OpenTransaction(in.text(), readProducer(in), in.number(), in.number(), in.number())),
+                in.list(() -> readOpen(in)),
                 readRanges(in),
                 in.list(() -> {
                     long index = in.number();
@@ -74,6 +71,24 @@ public final class MarkerCodec {
                     return new TransactionTable.Page(index, first, first + in.number());
                 }),
                 in.list(() -> new TransactionTable.Break(in.number(), in.number())));
+    }
+
+    public static FieldWriter write(FieldWriter out, TransactionEnd end) {
+        return out.number(end.producerId()).number(end.number()).flag(end.commit());
+    }
+
+    public static TransactionEnd readEnd(FieldReader in) {
+        return new TransactionEnd(in.number(), in.number(), in.flag());
+    }
+
+    public static FieldWriter write(FieldWriter out, OpenTransaction open) {
+        return write(out, open.name(), open.producer(), open.number())
+                .number(open.firstOffset())
+                .number(open.beganMillis());
+    }
+
+    public static OpenTransaction readOpen(FieldReader in) {
+        return new OpenTransaction(in.text(), readProducer(in), in.number(), in.number(), in.number());
     }
 
     private static FieldWriter write(FieldWriter out, String name, ProducerEpoch producer, long number) {

@@ -12,9 +12,11 @@ import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.transaction.StagedOffsets;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.replication.transaction.TransactionCoordinators;
 import io.quorate.node.replication.transaction.TransactionEnd;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -35,10 +37,11 @@ public final class ConsumerGroups implements StagedOffsets {
             MetadataService metadata,
             LocalReplicas replicas,
             Questions questions,
-            KnownBreaks breaks) {
+            KnownBreaks breaks,
+            TransactionCoordinators transactions) {
         TopicCatalog catalog = new TopicCatalog(metadata::registry);
-        runtime =
-                CoordinatorRuntime.of(new GroupCoordinatorType(node, settings, catalog), metadata, replicas, questions);
+        runtime = CoordinatorRuntime.of(
+                new GroupCoordinatorType(node, settings, catalog, transactions), metadata, replicas, questions);
         new LocalLeaders(runtime, replicas, catalog).register(questions);
         OffsetFinder finder = new OffsetFinder(node.loop(), node.locator(), catalog, questions);
         survey = new LagSurvey(node.loop(), runtime, catalog, finder, node.observer());
@@ -71,8 +74,9 @@ public final class ConsumerGroups implements StagedOffsets {
 
     @Override
     public void endTransaction(int partition, TransactionEnd end, Consumer<Result<Boolean>> answer) {
-        runtime.coordinator(partition)
-                .orRefuse(answer, coordinator -> coordinator.read(reports -> new Result.Ok<>(true), answer));
+        runtime.require(Feature.TRANSACTIONS, "transactions")
+                .flatMap(on -> runtime.coordinator(partition))
+                .orRefuse(answer, coordinator -> coordinator.staging().end(end, answer));
     }
 
     public void onRegistryChanged() {

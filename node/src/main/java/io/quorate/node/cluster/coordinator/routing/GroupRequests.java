@@ -8,13 +8,16 @@ import io.quorate.node.api.GroupMembers;
 import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.api.HeartbeatApi;
 import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.coordinator.Coordinator;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.MemberStream;
+import io.quorate.node.cluster.coordinator.Staging;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.runtime.Attempts;
 import io.quorate.node.cluster.coordinator.state.Command;
@@ -190,32 +193,72 @@ final class GroupRequests implements GroupApi {
 
     @Override
     public void commit(GroupOffsets.Commit commit, Consumer<Result<List<Long>>> answer) {
+        commit(commit, Optional.empty(), answer);
+    }
+
+    @Override
+    public void stage(
+            GroupOffsets.Commit commit,
+            TransactionRef transaction,
+            ProducerEpoch producer,
+            Consumer<Result<List<Long>>> answer) {
+        List<Long> asked =
+                commit.offsets().stream().map(GroupOffsets.Offset::offset).toList();
+        commit(
+                commit,
+                Optional.of(new Staging.Source(transaction, producer, Optional.empty())),
+                result -> answer.accept(result.map(staged -> asked)));
+    }
+
+    private void commit(
+            GroupOffsets.Commit commit, Optional<Staging.Source> source, Consumer<Result<List<Long>>> answer) {
         // An ownership or a group id says which topic is meant. A bare name means the topic that has it now.
         boolean byName = commit.memberId().isEmpty()
                 && commit.offsets().stream()
                         .anyMatch(offset -> offset.partition().groupId() == 0);
         BiConsumer<Coordinator, Consumer<Result<List<Long>>>> step =
-                (coordinator, done) -> commit(coordinator, commit, done);
+                (coordinator, done) -> commit(coordinator, commit, source, done);
         serve(
-                RequestChecks.commit(commit),
+                RequestChecks.commit(commit).or(() -> RequestChecks.source(source)),
                 REQUEST_BYTES + (long) ITEM_BYTES * commit.offsets().size() + 3 * RequestChecks.textBytes(commit),
                 answer,
                 byName ? withCurrentTopics(commit.group(), true, step) : atCoordinator(commit.group(), true, step));
     }
 
-    private void commit(Coordinator coordinator, GroupOffsets.Commit commit, Consumer<Result<List<Long>>> answer) {
+    private void commit(
+            Coordinator coordinator,
+            GroupOffsets.Commit commit,
+            Optional<Staging.Source> source,
+            Consumer<Result<List<Long>>> answer) {
         lookUp(
                 () -> Result.all(commit.offsets().stream().map(this::resolve).toList()),
                 answer,
-                offsets -> rewind.beforeCommit(
+                offsets -> submit(
                         coordinator,
-                        commit.group(),
+                        new Command.Commit(commit.group(), commit.memberId(), commit.sequence(), offsets),
                         offsets.stream().map(Command.NewOffset::partition).toList(),
-                        answer,
-                        () -> coordinator.submit(
-                                new Command.Commit(commit.group(), commit.memberId(), commit.sequence(), offsets),
-                                result -> answer.accept(
-                                        result.map(Effect::offsets).mapRefusal(this::withPartitionName)))));
+                        source,
+                        result -> answer.accept(result.map(Effect::offsets).mapRefusal(this::withPartitionName))));
+    }
+
+    /** Commits offsets, or stages them if they have a source. */
+    void submit(
+            Coordinator coordinator,
+            Command commit,
+            List<Long> partitions,
+            Optional<Staging.Source> source,
+            Consumer<Result<Effect>> answer) {
+        Consumer<Command> submit = command -> rewind.beforeCommit(
+                coordinator, commit.group(), partitions, answer, () -> coordinator.submit(command, answer));
+        if (source.isEmpty()) {
+            submit.accept(commit);
+            return;
+        }
+        coordinators.require(Feature.TRANSACTIONS, "transactions").orRefuse(answer, on -> coordinator
+                .staging()
+                .join(
+                        source.get(),
+                        joined -> joined.orRefuse(answer, open -> submit.accept(new Command.Stage(open, commit)))));
     }
 
     private Result<Command.NewOffset> resolve(GroupOffsets.Offset offset) {

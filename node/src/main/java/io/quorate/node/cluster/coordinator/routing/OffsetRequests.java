@@ -6,11 +6,15 @@ import static io.quorate.node.cluster.coordinator.routing.GroupRequests.QUERY_BY
 import static io.quorate.node.cluster.coordinator.routing.GroupRequests.REQUEST_BYTES;
 
 import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.coordinator.Coordinator;
+import io.quorate.node.cluster.coordinator.Staging;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.runtime.Attempts;
 import io.quorate.node.cluster.coordinator.state.Command;
@@ -41,9 +45,32 @@ final class OffsetRequests implements OffsetApi {
     @Override
     public void replace(
             String group, Sender sender, List<Offset> offsets, Consumer<Result<List<Optional<Refusal>>>> answer) {
+        replace(group, sender, offsets, Optional.empty(), answer);
+    }
+
+    @Override
+    public void stage(
+            String group,
+            Sender sender,
+            List<Offset> offsets,
+            TransactionRef transaction,
+            ProducerEpoch producer,
+            TransactionApi.Connection connection,
+            Consumer<Result<List<Optional<Refusal>>>> answer) {
+        Optional<TransactionApi.Connection> classic =
+                transaction.enlists() ? Optional.empty() : Optional.of(connection);
+        replace(group, sender, offsets, Optional.of(new Staging.Source(transaction, producer, classic)), answer);
+    }
+
+    private void replace(
+            String group,
+            Sender sender,
+            List<Offset> offsets,
+            Optional<Staging.Source> source,
+            Consumer<Result<List<Optional<Refusal>>>> answer) {
         BiConsumer<Coordinator, Consumer<Result<List<Optional<Refusal>>>>> step = (coordinator, done) -> coordinators
                 .require(Feature.KAFKA_GROUPS, "the commits of Kafka's clients")
-                .orRefuse(done, on -> replace(coordinator, group, sender, offsets, done));
+                .orRefuse(done, on -> replace(coordinator, group, sender, offsets, source, done));
         // Members commit without the metadata leader, unless they name a partition that this node does not know.
         boolean isKnown = sender.isMember()
                 && offsets.stream().allMatch(offset -> catalog.resolve(offset.partition()) instanceof Result.Ok<?>);
@@ -51,6 +78,7 @@ final class OffsetRequests implements OffsetApi {
         requests.serve(
                 RequestChecks.group(group)
                         .or(() -> RequestChecks.sender(sender))
+                        .or(() -> RequestChecks.source(source))
                         .or(() -> RequestChecks.commitSize(offsets.size(), textBytes)),
                 REQUEST_BYTES + (long) ITEM_BYTES * offsets.size() + 3 * textBytes,
                 answer,
@@ -62,6 +90,7 @@ final class OffsetRequests implements OffsetApi {
             String group,
             Sender sender,
             List<Offset> offsets,
+            Optional<Staging.Source> source,
             Consumer<Result<List<Optional<Refusal>>>> answer) {
         List<Command.LastOffset> valid = new ArrayList<>();
         List<Optional<Refusal>> verdicts = new ArrayList<>();
@@ -80,12 +109,8 @@ final class OffsetRequests implements OffsetApi {
             Command commit = new Command.Replace(group, sender.isMember() ? sender : Sender.NO_MEMBER, valid);
             List<Long> partitions =
                     valid.stream().map(Command.LastOffset::partition).toList();
-            rewind.beforeCommit(
-                    coordinator,
-                    group,
-                    partitions,
-                    answer,
-                    () -> coordinator.submit(commit, result -> answer.accept(result.map(stored -> verdicts))));
+            requests.submit(
+                    coordinator, commit, partitions, source, result -> answer.accept(result.map(stored -> verdicts)));
         }
     }
 
@@ -104,7 +129,12 @@ final class OffsetRequests implements OffsetApi {
 
     @Override
     public void fetch(String group, Sender sender, Predicate<String> topics, Consumer<Result<List<Offset>>> answer) {
-        Attempts.Step<List<Offset>> step = requests.withCurrentTopics(group, false, (coordinator, done) -> {
+        fetchStable(group, sender, topics, result -> answer.accept(result.map(Stable::offsets)));
+    }
+
+    @Override
+    public void fetchStable(String group, Sender sender, Predicate<String> topics, Consumer<Result<Stable>> answer) {
+        Attempts.Step<Stable> step = requests.withCurrentTopics(group, false, (coordinator, done) -> {
             coordinator.noteFetch(group);
             rewind.beforeRead(coordinator, group, done, () -> coordinator.fetch(group, sender, topics, done));
         });
@@ -112,8 +142,10 @@ final class OffsetRequests implements OffsetApi {
                 RequestChecks.group(group).or(() -> RequestChecks.sender(sender)),
                 QUERY_BYTES,
                 answer,
-                done -> step.run(result ->
-                        done.accept(result.isRefusedAs(Reason.UNKNOWN_GROUP) ? new Result.Ok<>(List.of()) : result)));
+                done -> step.run(result -> done.accept(
+                        result.isRefusedAs(Reason.UNKNOWN_GROUP)
+                                ? new Result.Ok<>(new Stable(List.of(), List.of()))
+                                : result)));
     }
 
     @Override

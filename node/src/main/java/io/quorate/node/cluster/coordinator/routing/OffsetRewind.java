@@ -17,9 +17,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,10 +54,7 @@ final class OffsetRewind {
     /** The same for a request that gives the group's offsets to a consumer. */
     <T> void beforeRead(Coordinator coordinator, String group, Consumer<Result<T>> answer, Runnable request) {
         runUnless(
-                coordinator
-                        .group(group)
-                        .flatMap(found ->
-                                check(coordinator, found, found.offsets().keySet(), true)),
+                coordinator.group(group).flatMap(found -> check(coordinator, found, found.partitions(), true)),
                 answer,
                 request);
     }
@@ -80,9 +79,7 @@ final class OffsetRewind {
     /** Checks the groups that nobody asks for too, so that their lag is right. */
     void housekeep(Coordinator coordinator) {
         breaks.forget(partition -> catalog.name(partition).isEmpty());
-        coordinator
-                .groups()
-                .forEach(group -> check(coordinator, group, group.offsets().keySet(), false));
+        coordinator.groups().forEach(group -> check(coordinator, group, group.partitions(), false));
     }
 
     /**
@@ -92,16 +89,20 @@ final class OffsetRewind {
     private Optional<String> check(Coordinator coordinator, Group group, Collection<Long> partitions, boolean isRead) {
         Optional<String> whyWait = Optional.empty();
         for (long partition : partitions) {
-            StoredOffset stored = group.offsets().get(partition);
-            if (stored == null) {
+            List<StoredOffset> all = Stream.concat(
+                            Stream.ofNullable(group.offsets().get(partition)), staged(group, partition))
+                    .toList();
+            if (all.isEmpty()) {
                 continue;
             }
             KnownBreaks.State state = breaks.lookUp(partition);
-            if (breaks.breakBefore(partition, stored).isPresent()) {
+            if (breakBefore(partition, all.stream()).isPresent()) {
                 move(coordinator, group.name());
             } else if (whyWait.isEmpty()
                     && (state == KnownBreaks.State.ASKED
-                            || state == KnownBreaks.State.LEADERLESS && isRead && breaks.isOfEarlierLife(stored))) {
+                            || state == KnownBreaks.State.LEADERLESS
+                                    && isRead
+                                    && all.stream().anyMatch(breaks::isOfEarlierLife))) {
                 whyWait = catalog.name(partition)
                         .map(
                                 name -> "the offset of group \"" + group.name() + "\" in " + name + " may be that of a"
@@ -109,6 +110,15 @@ final class OffsetRewind {
             }
         }
         return moving.contains(group.name()) ? Optional.of(beingMoved(group.name())) : whyWait;
+    }
+
+    private static Stream<StoredOffset> staged(Group group, long partition) {
+        return group.stagedIn(partition).stream().map(Group.Staged::offset);
+    }
+
+    private OptionalLong breakBefore(long partition, Stream<StoredOffset> offsets) {
+        return offsets.flatMapToLong(stored -> breaks.breakBefore(partition, stored).stream())
+                .min();
     }
 
     private static String beingMoved(String group) {
@@ -131,14 +141,18 @@ final class OffsetRewind {
         List<Command.NewOffset> offsets = new ArrayList<>();
         group.offsets().forEach((partition, stored) -> breaks.breakBefore(partition, stored)
                 .ifPresent(offset -> offsets.add(new Command.NewOffset(partition, offset, 0, stored.text()))));
-        if (offsets.isEmpty()) {
+        List<Command.NewOffset> staged = new ArrayList<>();
+        group.staged().keySet().forEach(partition -> breakBefore(partition, staged(group, partition))
+                .ifPresent(offset -> staged.add(new Command.NewOffset(partition, offset, 0, ""))));
+        List<Command.NewOffset> named = offsets.isEmpty() ? staged : offsets;
+        if (named.isEmpty()) {
             return List.of();
         }
-        Command.NewOffset first = offsets.get(0);
+        Command.NewOffset first = named.get(0);
         LOG.warn(
                 "group \"{}\" has read lost records in {} partitions, and goes back; in {} to offset {}",
                 group.name(),
-                offsets.size(),
+                named.size(),
                 catalog.name(first.partition()).map(Object::toString).orElse("a deleted one"),
                 first.offset());
         List<Command> commands = new ArrayList<>();
@@ -151,6 +165,9 @@ final class OffsetRewind {
                     .values()
                     .forEach(member -> commands.add(
                             new Command.Leave(group.name(), member.id(), member.joinedIn(), Command.Cause.LEFT)));
+        }
+        if (!staged.isEmpty()) {
+            commands.add(new Command.RewindStaged(group.name(), staged));
         }
         commands.add(
                 mayKeepMembers

@@ -8,7 +8,9 @@ import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TransactionRefusals;
 import io.quorate.node.cluster.coordinator.GroupSettings;
+import io.quorate.node.cluster.coordinator.Staging;
 import io.quorate.node.cluster.coordinator.state.Member;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.metadata.TopicName;
@@ -121,6 +123,11 @@ final class RequestChecks {
                         : member(commit.memberId()))
                 .or(() -> commitSize(commit.offsets().size(), textBytes(commit)))
                 .or(() -> each(commit.offsets(), offset -> offset(offset, seen)));
+    }
+
+    static Optional<Refusal> source(Optional<Staging.Source> source) {
+        return source.flatMap(
+                given -> TransactionRefusals.checkName(given.transaction().name()));
     }
 
     static Optional<Refusal> commitSize(int offsets, long textBytes) {

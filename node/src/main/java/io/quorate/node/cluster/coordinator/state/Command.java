@@ -3,6 +3,8 @@ package io.quorate.node.cluster.coordinator.state;
 
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.OpenTransaction;
+import io.quorate.node.replication.transaction.TransactionEnd;
 import io.quorate.raft.log.Payload;
 import java.util.List;
 
@@ -31,7 +33,10 @@ public sealed interface Command {
         CLASSIC_SYNC,
         RESTATE_PART,
         REPLACE,
-        SUBSCRIBE
+        SUBSCRIBE,
+        STAGE,
+        END,
+        REWIND_STAGED
     }
 
     Kind kind();
@@ -183,6 +188,44 @@ public sealed interface Command {
 
     /** @param offset a negative one deletes the stored offset */
     record LastOffset(long partition, long offset, int leaderEpoch, String text) {}
+
+    /**
+     * Keeps offsets until their transaction ends.
+     *
+     * @param commit a {@link Commit} or a {@link Replace}, which says what is presumed
+     */
+    record Stage(OpenTransaction transaction, Command commit) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.STAGE;
+        }
+
+        @Override
+        public String group() {
+            return commit.group();
+        }
+    }
+
+    /** Commits or drops the offsets that a transaction has staged, in all groups. It is never refused. */
+    record End(TransactionEnd end) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.END;
+        }
+
+        @Override
+        public String group() {
+            return "";
+        }
+    }
+
+    /** Moves the staged offsets that lie beyond these back to them, after a break. */
+    record RewindStaged(String group, List<NewOffset> breaks) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.REWIND_STAGED;
+        }
+    }
 
     /**
      * Stores offsets whatever they were.

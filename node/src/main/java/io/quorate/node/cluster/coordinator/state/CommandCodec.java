@@ -4,6 +4,7 @@ package io.quorate.node.cluster.coordinator.state;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
+import io.quorate.node.replication.transaction.MarkerCodec;
 import io.quorate.raft.log.Payload;
 import java.util.List;
 
@@ -37,6 +38,9 @@ public final class CommandCodec {
     private static final int REPLACE = 20;
     private static final int SUBSCRIBE = 21;
     private static final int COMMIT_WITH_EPOCHS = 22;
+    private static final int STAGE = 23;
+    private static final int END = 24;
+    private static final int REWIND_STAGED = 25;
 
     record Batch(boolean isWide, boolean isTimeSure, List<Command> commands) {}
 
@@ -60,9 +64,8 @@ public final class CommandCodec {
         return out.number(isWide ? WIDE_VERSION : 1);
     }
 
-    /** Reads the version of an entry or a snapshot. */
-    static boolean readIsWide(FieldReader in) {
-        long version = in.number();
+    /** @param version that of an entry or a snapshot */
+    static boolean isWide(FieldReader in, long version) {
         if (version != 1 && version != WIDE_VERSION) {
             throw in.unreadable("version " + version);
         }
@@ -92,6 +95,12 @@ public final class CommandCodec {
                         .write(writeProfile(out.number(SUBSCRIBE), subscribe.member()))
                         .number(subscribe.joinedIn());
             }
+            case STAGE -> {
+                Command.Stage stage = (Command.Stage) command;
+                yield write(MarkerCodec.write(out.number(STAGE), stage.transaction()), stage.commit());
+            }
+            case END -> MarkerCodec.write(out.number(END), ((Command.End) command).end());
+            case REWIND_STAGED -> writeOffsets(out.number(REWIND_STAGED), ((Command.RewindStaged) command).breaks());
             case RETAIN -> {
                 Command.Retain retain = (Command.Retain) command;
                 yield out.number(RETAIN).list(retain.groups(), out::text).number(retain.retiredGeneration());
@@ -146,13 +155,12 @@ public final class CommandCodec {
 
     static Batch decode(Payload entry) {
         FieldReader in = new FieldReader(entry, "an entry of a coordinator");
-        Batch batch = new Batch(readIsWide(in), in.flag(), in.list(() -> readCommand(in)));
+        Batch batch = new Batch(isWide(in, in.number()), in.flag(), in.list(() -> readCommand(in.text(), in)));
         in.expectEnd();
         return batch;
     }
 
-    private static Command readCommand(FieldReader in) {
-        String group = in.text();
+    private static Command readCommand(String group, FieldReader in) {
         int code = in.integer();
         return switch (code) {
             case JOIN -> new Command.Join(group, readProfile(in));
@@ -161,6 +169,9 @@ public final class CommandCodec {
             case RESTATE_PART -> new Command.RestatePart(group, in.bytes());
             case REPLACE -> readReplace(group, in);
             case SUBSCRIBE -> new Command.Subscribe(group, readProfile(in), Subscription.read(in), in.number());
+            case STAGE -> new Command.Stage(MarkerCodec.readOpen(in), readCommand(group, in));
+            case END -> new Command.End(MarkerCodec.readEnd(in));
+            case REWIND_STAGED -> new Command.RewindStaged(group, readOffsets(in));
             case RETAIN -> new Command.Retain(in.list(in::text), in.number());
             case LEAVE -> new Command.Leave(group, in.text(), in.number(), in.constant(Command.Cause.values()));
             case ASSIGN ->

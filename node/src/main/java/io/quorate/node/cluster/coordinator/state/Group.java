@@ -4,12 +4,15 @@ package io.quorate.node.cluster.coordinator.state;
 import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.GroupOffsets.Committed;
 import io.quorate.node.api.OffsetApi;
+import io.quorate.node.api.OpenTransaction;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,12 +49,20 @@ public final class Group {
         }
     }
 
+    /** An offset that counts only if its transaction commits. It keeps the time at which it came. */
+    public record Staged(OpenTransaction transaction, StoredOffset offset) {
+        long textBytes() {
+            return Usage.bytesOf(transaction.name()) + Usage.bytesOf(offset.text());
+        }
+    }
+
     private final String name;
     private final Usage usage;
     private final SortedMap<String, Member> members = new TreeMap<>();
     private final SortedMap<String, Round.Seat> seats = new TreeMap<>();
     private final SortedMap<Long, Ownership> owners = new TreeMap<>();
     private final SortedMap<Long, StoredOffset> offsets = new TreeMap<>();
+    private final SortedMap<Long, List<Staged>> staged = new TreeMap<>();
 
     Kind kind = Kind.MANAGED;
     Round round = Round.NONE;
@@ -105,10 +116,20 @@ public final class Group {
         return Collections.unmodifiableSortedMap(offsets);
     }
 
-    /** Returns the partitions that have an owner or an offset. */
+    /** By the partition's group id, in the order of their arrival. No list is empty. */
+    public SortedMap<Long, List<Staged>> staged() {
+        return Collections.unmodifiableSortedMap(staged);
+    }
+
+    public List<Staged> stagedIn(long partition) {
+        return staged.getOrDefault(partition, List.of());
+    }
+
+    /** Returns the partitions that have an owner or an offset, also a staged one. */
     public SortedSet<Long> partitions() {
         SortedSet<Long> all = new TreeSet<>(offsets.keySet());
         all.addAll(owners.keySet());
+        all.addAll(staged.keySet());
         return all;
     }
 
@@ -172,24 +193,57 @@ public final class Group {
     }
 
     void put(long partition, StoredOffset offset) {
+        usage.offsets += hasRoomFor(partition) ? 0 : 1;
         uncount(offsets.put(partition, offset));
-        usage.offsets++;
         usage.textBytes += Usage.bytesOf(offset.text());
     }
 
-    /** Drops the owner and the offset of a partition. */
+    /** A staged offset reserves the room of a committed one, so the end of its transaction always fits. */
+    boolean hasRoomFor(long partition) {
+        return offsets.containsKey(partition) || staged.containsKey(partition);
+    }
+
+    void setStaged(long partition, List<Staged> all) {
+        count(partition, -1);
+        if (all.isEmpty()) {
+            staged.remove(partition);
+        } else {
+            staged.put(partition, List.copyOf(all));
+        }
+        count(partition, 1);
+    }
+
+    void dropStaged(long partition, Predicate<Staged> unwanted) {
+        if (staged.containsKey(partition)) {
+            setStaged(
+                    partition,
+                    stagedIn(partition).stream().filter(unwanted.negate()).toList());
+        }
+    }
+
+    private void count(long partition, int sign) {
+        usage.offsets += hasRoomFor(partition) ? sign : 0;
+        for (Staged each : stagedIn(partition)) {
+            usage.staged += sign;
+            usage.textBytes += sign * each.textBytes();
+        }
+    }
+
+    /** Drops the owner and the offsets of a partition. */
     void forget(long partition) {
         free(partition);
+        dropStaged(partition, any -> true);
         dropOffset(partition);
     }
 
     void dropOffset(long partition) {
+        count(partition, -1);
         uncount(offsets.remove(partition));
+        count(partition, 1);
     }
 
     private void uncount(@Nullable StoredOffset offset) {
         if (offset != null) {
-            usage.offsets--;
             usage.textBytes -= Usage.bytesOf(offset.text());
         }
     }
@@ -204,6 +258,7 @@ public final class Group {
         copy.seats.putAll(seats);
         copy.owners.putAll(owners);
         copy.offsets.putAll(offsets);
+        copy.staged.putAll(staged);
         return copy;
     }
 }

@@ -9,6 +9,8 @@ import io.quorate.node.api.Refusal.Reason;
 
 /** The refusals of requests about consumer groups. Each names its group in the metadata. */
 public final class GroupRefusals {
+    private static final long STAGED_RETRY_MILLIS = 20;
+
     private GroupRefusals() {}
 
     private static Refusal of(Reason reason, String group, String rest) {
@@ -73,6 +75,15 @@ public final class GroupRefusals {
                 Reason.GROUP_NOT_EMPTY,
                 group.name(),
                 "has " + (members == 1 ? "1 member; stop it first" : members + " members; stop them first"));
+    }
+
+    public static Refusal staged(Group group) {
+        return of(
+                        Reason.TRANSACTION_PENDING,
+                        group.name(),
+                        "has offsets in a transaction that has not ended; send again, or abort it;"
+                                + " 'quorate transaction list' shows it")
+                .retryAfter(STAGED_RETRY_MILLIS);
     }
 
     static Refusal stillRead(Group group, String topic) {

@@ -34,7 +34,7 @@ public final class GroupStateMachine implements StateMachine {
         void onResults(EntryId entry, List<Result<Effect>> results);
     }
 
-    private static final Result<Effect> RESTATED = new Result.Ok<>(new Effect(false, 0, List.of()));
+    private static final Result<Effect> APPLIED = new Result.Ok<>(new Effect(false, 0, List.of()));
 
     /** Nodes take entries of a few MiB from each other, and a group can be larger. */
     private static final int PART_BYTES = 1 << 20;
@@ -70,6 +70,8 @@ public final class GroupStateMachine implements StateMachine {
                     newest, group.owners().isEmpty() ? 0 : group.owners().lastKey());
             newest = Math.max(
                     newest, group.offsets().isEmpty() ? 0 : group.offsets().lastKey());
+            newest = Math.max(
+                    newest, group.staged().isEmpty() ? 0 : group.staged().lastKey());
         }
         return newest;
     }
@@ -117,12 +119,15 @@ public final class GroupStateMachine implements StateMachine {
             return restate(restate);
         } else if (command instanceof Command.RestatePart part) {
             parts.add(part.bytes());
-            return RESTATED;
+            return APPLIED;
+        } else if (command instanceof Command.End end) {
+            return end(end, isTimeSure ? timeMillis : 0);
         }
         Group group = groups.get(command.group());
         boolean isNew = group == null;
         if (group == null) {
-            Optional<Refusal> refusal = whyNotCreated(command);
+            Optional<Refusal> refusal =
+                    whyNotCreated(command instanceof Command.Stage stage ? stage.commit() : command);
             if (refusal.isPresent()) {
                 return new Result.Refused<>(refusal.get());
             }
@@ -138,13 +143,22 @@ public final class GroupStateMachine implements StateMachine {
         return result;
     }
 
+    private Result<Effect> end(Command.End end, long usedMillis) {
+        for (Group group : groups.values()) {
+            if (!group.staged().isEmpty() && StagingRules.end(group, end.end())) {
+                group.usedMillis = usedMillis;
+            }
+        }
+        return APPLIED;
+    }
+
     private Result<Effect> retain(Command.Retain retain) {
         Set<String> surplus = new TreeSet<>(groups.keySet());
         retain.groups().forEach(surplus::remove);
         surplus.forEach(name -> group(name).ifPresent(this::drop));
         retiredGeneration = retain.retiredGeneration();
         parts.clear();
-        return RESTATED;
+        return APPLIED;
     }
 
     /** An equal group stays the same object, because the leader's sessions refer to it. */
@@ -162,7 +176,7 @@ public final class GroupStateMachine implements StateMachine {
             present.ifPresent(this::drop);
             SnapshotCodec.decode(state, usage).groups().forEach(group -> groups.put(group.name(), group));
         }
-        return RESTATED;
+        return APPLIED;
     }
 
     private Optional<Refusal> whyNotCreated(Command command) {
@@ -175,7 +189,7 @@ public final class GroupStateMachine implements StateMachine {
         }
         boolean creates =
                 switch (command.kind()) {
-                    case JOIN, SUBSCRIBE, CLASSIC_JOIN, COMMIT, REPLACE, RESET -> true;
+                    case JOIN, SUBSCRIBE, CLASSIC_JOIN, COMMIT, REPLACE, STAGE, RESET -> true;
                     case RESTATE,
                             RESTATE_PART,
                             RETAIN,
@@ -187,6 +201,8 @@ public final class GroupStateMachine implements StateMachine {
                             DELETE,
                             EXPIRE,
                             TOUCH,
+                            END,
+                            REWIND_STAGED,
                             CLASSIC_BEGIN,
                             CLASSIC_SYNC -> false;
                 };
@@ -205,6 +221,8 @@ public final class GroupStateMachine implements StateMachine {
             case REPLACE -> OffsetRules.replace(group, (Command.Replace) command, timeMillis);
             case RESET -> OffsetRules.reset(group, (Command.Reset) command, timeMillis);
             case DELETE_OFFSETS -> OffsetRules.delete(group, (Command.DeleteOffsets) command);
+            case STAGE -> StagingRules.stage(group, (Command.Stage) command, timeMillis);
+            case REWIND_STAGED -> StagingRules.rewind(group, (Command.RewindStaged) command, timeMillis);
             case JOIN -> {
                 Command.Join join = (Command.Join) command;
                 yield ManagedRules.join(group, join.member(), join.formerIds());
@@ -231,7 +249,8 @@ public final class GroupStateMachine implements StateMachine {
             }
             // A Touch changes only the time of use.
             case TOUCH -> Effect.unchanged(group);
-            case RETAIN, RESTATE, RESTATE_PART -> throw new IllegalStateException(command.kind() + " needs no group");
+            case RETAIN, RESTATE, RESTATE_PART, END ->
+                throw new IllegalStateException(command.kind() + " needs no group");
         };
     }
 
@@ -245,7 +264,12 @@ public final class GroupStateMachine implements StateMachine {
                 ? ManagedRules.leave(group, member, leave.cause())
                 : ClassicRules.leave(group, member);
         // Kafka's tools make a group for each run. Kept for a week, these would fill the coordinator.
-        return ofKafka && group.members().isEmpty() && group.offsets().isEmpty() ? delete(group) : left;
+        return ofKafka
+                        && group.members().isEmpty()
+                        && group.offsets().isEmpty()
+                        && group.staged().isEmpty()
+                ? delete(group)
+                : left;
     }
 
     private static Result<Effect> forget(Group group, List<Long> partitions) {
@@ -259,6 +283,9 @@ public final class GroupStateMachine implements StateMachine {
     private Result<Effect> delete(Group group) {
         if (!group.members().isEmpty()) {
             return new Result.Refused<>(GroupRefusals.notEmpty(group));
+        }
+        if (!group.staged().isEmpty()) {
+            return new Result.Refused<>(GroupRefusals.staged(group));
         }
         drop(group);
         retiredGeneration = Math.max(retiredGeneration, group.generation);

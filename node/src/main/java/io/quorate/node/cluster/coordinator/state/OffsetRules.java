@@ -14,6 +14,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Applies commits, resets and deletions of offsets, for groups of both kinds. A command changes all its offsets or none. */
 final class OffsetRules {
@@ -21,17 +23,21 @@ final class OffsetRules {
 
     static Result<Effect> commit(Group group, Command.Commit commit, long timeMillis) {
         List<NewOffset> newer = commit.offsets().stream()
-                .filter(offset -> isNewer(group, offset, commit.sequence()))
+                .filter(offset -> isNewer(group.offsets().get(offset.partition()), offset, commit.sequence()))
                 .toList();
-        Optional<Refusal> refusal = (commit.member().isEmpty()
-                        ? whyNotWithoutMember(group, commit.offsets())
-                        : whyNotOfMember(group, commit))
-                .or(() -> whyFull(group, newer));
+        Optional<Refusal> refusal = whyNotEntitled(group, commit).or(() -> whyFull(group, newer));
         if (refusal.isPresent()) {
             return new Result.Refused<>(refusal.get());
         }
         store(group, newer, commit.sequence(), timeMillis);
+        for (NewOffset offset : newer) {
+            group.dropStaged(offset.partition(), staged -> isNewer(staged.offset(), offset, commit.sequence()));
+        }
         return new Result.Ok<>(new Effect(false, group.generation, stored(group, commit.offsets())));
+    }
+
+    static Optional<Refusal> whyNotEntitled(Group group, Command.Commit commit) {
+        return commit.member().isEmpty() ? whyNotWithoutMember(group, commit.offsets()) : whyNotOfMember(group, commit);
     }
 
     static Result<Effect> replace(Group group, Command.Replace replace, long timeMillis) {
@@ -50,6 +56,7 @@ final class OffsetRules {
             return new Result.Refused<>(refusal.get());
         }
         last.forEach((partition, offset) -> {
+            group.dropStaged(partition, earlier -> true);
             if (offset.offset() < 0) {
                 group.dropOffset(partition);
             } else {
@@ -65,6 +72,9 @@ final class OffsetRules {
         Optional<Refusal> refusal = (reset.topics().isEmpty()
                         ? whyNotWithoutMember(group, reset.offsets())
                         : whyRead(group, reset.topics()).or(() -> whyLate(group, reset.offsets())))
+                .or(() -> reset.isAtBreak()
+                        ? Optional.empty()
+                        : whyStaged(group, reset.offsets().stream().map(NewOffset::partition)))
                 .or(() -> whyFull(group, reset.offsets()));
         if (refusal.isPresent()) {
             return new Result.Refused<>(refusal.get());
@@ -75,7 +85,9 @@ final class OffsetRules {
     }
 
     static Result<Effect> delete(Group group, Command.DeleteOffsets delete) {
-        Optional<Refusal> refusal = whyRead(group, delete.topics()).or(() -> whyLate(group, delete.generation()));
+        Optional<Refusal> refusal = whyRead(group, delete.topics())
+                .or(() -> whyLate(group, delete.generation()))
+                .or(() -> whyStaged(group, delete.partitions().stream()));
         if (refusal.isPresent()) {
             return new Result.Refused<>(refusal.get());
         }
@@ -85,6 +97,12 @@ final class OffsetRules {
         fence(group);
         delete.partitions().forEach(group::forget);
         return Effect.changed(group);
+    }
+
+    private static Optional<Refusal> whyStaged(Group group, Stream<Long> partitions) {
+        return partitions.anyMatch(partition -> group.staged().containsKey(partition))
+                ? Optional.of(GroupRefusals.staged(group))
+                : Optional.empty();
     }
 
     /** Keeps delayed commits from outside away. Classic members do that anyway, and would take it for a rebalance. */
@@ -108,8 +126,7 @@ final class OffsetRules {
     }
 
     /** A commit may arrive after a later one, for example if its first attempt was delayed. It must not undo that one. */
-    private static boolean isNewer(Group group, NewOffset offset, long sequence) {
-        StoredOffset stored = group.offsets().get(offset.partition());
+    static boolean isNewer(@Nullable StoredOffset stored, NewOffset offset, long sequence) {
         if (stored == null) {
             return true;
         }
@@ -159,7 +176,7 @@ final class OffsetRules {
         long moreBytes = 0;
         for (NewOffset offset : offsets) {
             StoredOffset stored = group.offsets().get(offset.partition());
-            more += stored == null ? 1 : 0;
+            more += group.hasRoomFor(offset.partition()) ? 0 : 1;
             moreBytes += Usage.bytesOf(offset.text()) - (stored == null ? 0 : Usage.bytesOf(stored.text()));
         }
         Optional<Refusal> tooMany = group.usage().whyNoOffsets(group, more);
@@ -168,16 +185,13 @@ final class OffsetRules {
 
     private static void store(Group group, List<NewOffset> offsets, long sequence, long timeMillis) {
         for (NewOffset offset : offsets) {
-            group.put(
-                    offset.partition(),
-                    new StoredOffset(
-                            offset.offset(),
-                            offset.text(),
-                            timeMillis,
-                            offset.generation(),
-                            sequence,
-                            offset.leaderEpoch()));
+            group.put(offset.partition(), storedOf(offset, sequence, timeMillis));
         }
+    }
+
+    static StoredOffset storedOf(NewOffset offset, long sequence, long timeMillis) {
+        return new StoredOffset(
+                offset.offset(), offset.text(), timeMillis, offset.generation(), sequence, offset.leaderEpoch());
     }
 
     private static List<Long> stored(Group group, List<NewOffset> offsets) {

@@ -7,6 +7,7 @@ import io.quorate.node.cluster.coordinator.state.Group.Ownership;
 import io.quorate.node.cluster.coordinator.state.Group.StoredOffset;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
+import io.quorate.node.replication.transaction.MarkerCodec;
 import io.quorate.raft.log.Payload;
 import java.util.List;
 import java.util.Optional;
@@ -16,8 +17,11 @@ import java.util.Optional;
  * All lists are sorted, so equal states have equal bytes.
  */
 final class SnapshotCodec {
+
+    /** Version 2 with staged offsets. Only a state that has some is written in it. */
+    private static final int STAGED_VERSION = 3;
     /**
-     * @param isWide whether the version is 2, which has further fields
+     * @param isWide whether the version is 2 or higher, which has further fields
      * @param parts the first bytes of a restatement that has not ended
      */
     record State(boolean isWide, long retiredGeneration, List<Group> groups, List<Payload> parts) {}
@@ -25,8 +29,13 @@ final class SnapshotCodec {
     private SnapshotCodec() {}
 
     static Payload encode(State state) {
-        FieldWriter out = CommandCodec.writeVersion(new FieldWriter(), state.isWide());
-        out.number(state.retiredGeneration()).list(state.groups(), group -> write(out, group, state.isWide()));
+        boolean hasStaged =
+                state.groups().stream().anyMatch(group -> !group.staged().isEmpty());
+        FieldWriter out = hasStaged
+                ? new FieldWriter().number(STAGED_VERSION)
+                : CommandCodec.writeVersion(new FieldWriter(), state.isWide());
+        out.number(state.retiredGeneration())
+                .list(state.groups(), group -> write(out, group, state.isWide(), hasStaged));
         return (state.isWide() ? out.list(state.parts(), out::bytes) : out).toPayload();
     }
 
@@ -34,7 +43,7 @@ final class SnapshotCodec {
         return encode(new State(isWide, 0, List.of(group), List.of()));
     }
 
-    private static void write(FieldWriter out, Group group, boolean isWide) {
+    private static void write(FieldWriter out, Group group, boolean isWide, boolean hasStaged) {
         out.text(group.name())
                 .number(group.generation)
                 .flag(group.kind == Kind.CLASSIC)
@@ -60,30 +69,39 @@ final class SnapshotCodec {
             out.number(entry.getKey()).text(owner.member());
             out.number(owner.grantedIn()).number(owner.revokedIn());
         });
-        out.list(group.offsets().entrySet(), entry -> {
-            StoredOffset offset = entry.getValue();
-            out.number(entry.getKey()).number(offset.offset()).text(offset.text());
-            out.number(offset.timeMillis()).number(offset.generation()).number(offset.sequence());
-            if (isWide) {
-                out.number(offset.leaderEpoch() + 1L);
-            }
-        });
+        out.list(group.offsets().entrySet(), entry -> write(out.number(entry.getKey()), entry.getValue(), isWide));
+        if (hasStaged) {
+            out.list(group.staged().entrySet(), entry -> out.number(entry.getKey())
+                    .list(
+                            entry.getValue(),
+                            each -> write(MarkerCodec.write(out, each.transaction()), each.offset(), true)));
+        }
+    }
+
+    private static void write(FieldWriter out, StoredOffset offset, boolean isWide) {
+        out.number(offset.offset()).text(offset.text());
+        out.number(offset.timeMillis()).number(offset.generation()).number(offset.sequence());
+        if (isWide) {
+            out.number(offset.leaderEpoch() + 1L);
+        }
     }
 
     /** @param usage counts the decoded groups */
     static State decode(Payload snapshot, Usage usage) {
         FieldReader in = new FieldReader(snapshot, "the snapshot of a coordinator");
-        boolean isWide = CommandCodec.readIsWide(in);
+        long version = in.number();
+        boolean hasStaged = version == STAGED_VERSION;
+        boolean isWide = hasStaged || CommandCodec.isWide(in, version);
         State state = new State(
                 isWide,
                 in.number(),
-                in.list(() -> readGroup(in, usage, isWide)),
+                in.list(() -> readGroup(in, usage, isWide, hasStaged)),
                 isWide ? in.list(in::bytes) : List.of());
         in.expectEnd();
         return state;
     }
 
-    private static Group readGroup(FieldReader in, Usage usage, boolean isWide) {
+    private static Group readGroup(FieldReader in, Usage usage, boolean isWide, boolean hasStaged) {
         Group group = new Group(in.text(), in.number(), usage);
         group.kind = in.flag() ? Kind.CLASSIC : Kind.MANAGED;
         group.usedMillis = in.number();
@@ -96,16 +114,22 @@ final class SnapshotCodec {
         in.each(() -> group.put(
                 readMemberId(in, group), new Round.Seat(CommandCodec.readProtocols(in), in.flag(), in.bytes())));
         in.each(() -> group.put(in.number(), new Ownership(readMemberId(in, group), in.number(), in.number())));
-        in.each(() -> group.put(
-                in.number(),
-                new StoredOffset(
-                        in.number(),
-                        in.text(),
-                        in.number(),
-                        in.number(),
-                        in.number(),
-                        isWide ? (int) (in.number() - 1) : OffsetApi.NO_EPOCH)));
+        in.each(() -> group.put(in.number(), readOffset(in, isWide)));
+        if (hasStaged) {
+            in.each(() -> group.setStaged(
+                    in.number(), in.list(() -> new Group.Staged(MarkerCodec.readOpen(in), readOffset(in, true)))));
+        }
         return group;
+    }
+
+    private static StoredOffset readOffset(FieldReader in, boolean isWide) {
+        return new StoredOffset(
+                in.number(),
+                in.text(),
+                in.number(),
+                in.number(),
+                in.number(),
+                isWide ? (int) (in.number() - 1) : OffsetApi.NO_EPOCH);
     }
 
     /** Returns the member's own string, so that its partitions share one. */

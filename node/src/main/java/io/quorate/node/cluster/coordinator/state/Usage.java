@@ -27,6 +27,7 @@ public final class Usage {
 
     int members;
     int offsets;
+    int staged;
     int owners;
     long textBytes;
 
@@ -50,6 +51,10 @@ public final class Usage {
 
     Optional<Refusal> whyNoOffsets(Group group, int more) {
         return exceeds(group, "offsets", offsets + more, MAX_OFFSETS);
+    }
+
+    Optional<Refusal> whyNoStaged(Group group, int more) {
+        return exceeds(group, "offsets of open transactions", staged + more, MAX_OFFSETS);
     }
 
     Optional<Refusal> whyNoOwners(Group group, int more) {

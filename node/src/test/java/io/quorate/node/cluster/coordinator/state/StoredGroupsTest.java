@@ -169,7 +169,7 @@ class StoredGroupsTest {
         assertEquals(empty, state.snapshot());
 
         byte[] snapshot = empty.toByteArray();
-        snapshot[0] = 3;
+        snapshot[0] = 4;
         assertThrows(UnreadableLogException.class, () -> state.restore(Payload.wrap(snapshot)));
     }
 
