@@ -4,7 +4,9 @@ package io.quorate.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
 import java.time.Duration;
 import java.util.List;
@@ -14,28 +16,44 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.GroupSubscribedToTopicException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("kafka")
 @DisplayName("The offsets of Kafka's clients")
@@ -100,7 +118,11 @@ class KafkaOffsetsTest {
 
     /** Returns offset, text and error of both partitions. */
     private static List<String> fetch(String group, int version) {
-        OffsetFetchRequestData request = new OffsetFetchRequestData();
+        return fetch(group, version, false);
+    }
+
+    private static List<String> fetch(String group, int version, boolean requireStable) {
+        OffsetFetchRequestData request = new OffsetFetchRequestData().setRequireStable(requireStable);
         if (version < 8) {
             request.setGroupId(group)
                     .topics()
@@ -170,6 +192,143 @@ class KafkaOffsetsTest {
         }
         assertEquals(List.of("-1//0", "-1//0"), fetch("never used", 7));
         assertEquals(List.of("-1//24", "-1//24"), fetch("", 1));
+    }
+
+    @Test
+    @DisplayName("are staged by each version of TxnOffsetCommit, and are unstable until the transaction commits")
+    void everyVersionInTransaction() {
+        String committed = "-1//0";
+        for (int version : raw.versionsOf(ApiMessageType.TXN_OFFSET_COMMIT)) {
+            TxnOffsetCommitRequestData stage = stageOf("staged", version);
+            if (version < 5) {
+                assertEquals(Errors.INVALID_TXN_STATE, send(raw, stage, version));
+                enlist(stage);
+            }
+            try (RawClient next = new RawClient(cluster.kafkaAddress())) {
+                assertEquals(Errors.NONE, send(next, stage, version));
+            }
+            assertEquals(List.of(committed, "-1//0"), fetch("staged", 7));
+            for (int fetchVersion = 7; fetchVersion <= 10; fetchVersion++) {
+                assertEquals(
+                        List.of("-1//" + Errors.UNSTABLE_OFFSET_COMMIT.code(), "-1//0"),
+                        fetch("staged", fetchVersion, true));
+            }
+
+            EndTxnRequestData end = new EndTxnRequestData()
+                    .setTransactionalId(stage.transactionalId())
+                    .setProducerId(stage.producerId())
+                    .setProducerEpoch(stage.producerEpoch())
+                    .setCommitted(true);
+            assertEquals(0, raw.call(end, 5, EndTxnResponseData.class).errorCode());
+
+            committed = version + "/v/0";
+            assertEquals(List.of(committed, "-1//0"), fetch("staged", 10, true));
+            assertEquals(Errors.INVALID_PRODUCER_EPOCH, send(raw, stage, version));
+        }
+    }
+
+    @Test
+    @DisplayName("are not staged by a late copy of a classic TxnOffsetCommit, whose connection is closed")
+    void lateCopyInTransaction() {
+        TxnOffsetCommitRequestData stage = stageOf("late", 1);
+        enlist(stage);
+        try (RawClient old = new RawClient(cluster.kafkaAddress())) {
+            assertEquals(Errors.NONE, send(old, stage, 4));
+            try (RawClient next = new RawClient(cluster.kafkaAddress())) {
+                assertEquals(Errors.NONE, send(next, stage, 4));
+            }
+
+            old.send(stage, 4);
+
+            assertTrue(old.isClosedByNode());
+        }
+    }
+
+    /** A new producer's request for an offset in the first partition. Its transactional id is the group's name. */
+    private static TxnOffsetCommitRequestData stageOf(String group, long offset) {
+        InitProducerIdResponseData producer = raw.call(
+                new InitProducerIdRequestData().setTransactionalId(group).setTransactionTimeoutMs(600_000),
+                5,
+                InitProducerIdResponseData.class);
+        return new TxnOffsetCommitRequestData()
+                .setTransactionalId(group)
+                .setGroupId(group)
+                .setProducerId(producer.producerId())
+                .setProducerEpoch(producer.producerEpoch())
+                .setTopics(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic()
+                        .setName("orders")
+                        .setTopicId(ordersId)
+                        .setPartitions(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition()
+                                .setCommittedOffset(offset)
+                                .setCommittedMetadata("v")))));
+    }
+
+    private static void enlist(TxnOffsetCommitRequestData stage) {
+        AddOffsetsToTxnRequestData request = new AddOffsetsToTxnRequestData()
+                .setTransactionalId(stage.transactionalId())
+                .setGroupId(stage.groupId())
+                .setProducerId(stage.producerId())
+                .setProducerEpoch(stage.producerEpoch());
+        assertEquals(0, raw.call(request, 4, AddOffsetsToTxnResponseData.class).errorCode());
+    }
+
+    private static Errors send(RawClient connection, TxnOffsetCommitRequestData stage, int version) {
+        return Errors.forCode(connection
+                .call(stage, version, TxnOffsetCommitResponseData.class)
+                .topics()
+                .get(0)
+                .partitions()
+                .get(0)
+                .errorCode());
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @ValueSource(strings = {"classic", "consumer"})
+    @DisplayName("are committed by the Java client's transaction for a member, and refused once that member has left")
+    void javaTransaction(String protocol) throws Exception {
+        String group = "exact-" + protocol;
+        try (KafkaProducer<String, String> producer = new KafkaProducer<>(
+                Map.of("bootstrap.servers", cluster.kafkaAddress(), "transactional.id", group),
+                new StringSerializer(),
+                new StringSerializer())) {
+            producer.initTransactions();
+            ConsumerGroupMetadata member;
+            try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(
+                    Map.of(
+                            "bootstrap.servers",
+                            cluster.kafkaAddress(),
+                            "group.id",
+                            group,
+                            "group.protocol",
+                            protocol,
+                            "enable.auto.commit",
+                            false),
+                    new StringDeserializer(),
+                    new StringDeserializer())) {
+                consumer.subscribe(List.of("orders"));
+                Await.until("an assignment", Await.HANG, () -> {
+                    consumer.poll(Duration.ofMillis(50));
+                    return !consumer.assignment().isEmpty();
+                });
+                member = consumer.groupMetadata();
+                producer.beginTransaction();
+                producer.sendOffsetsToTransaction(Map.of(ORDERS, new OffsetAndMetadata(5)), member);
+            }
+            assertInstanceOf(
+                    GroupNotEmptyException.class,
+                    assertThrows(
+                                    ExecutionException.class,
+                                    admin.deleteConsumerGroups(List.of(group)).all()::get)
+                            .getCause());
+            producer.commitTransaction();
+
+            producer.beginTransaction();
+            assertThrows(
+                    CommitFailedException.class,
+                    () -> producer.sendOffsetsToTransaction(Map.of(ORDERS, new OffsetAndMetadata(9)), member));
+            producer.abortTransaction();
+        }
+        assertEquals(5, offsetsOf(group).get(ORDERS).offset());
     }
 
     @Test

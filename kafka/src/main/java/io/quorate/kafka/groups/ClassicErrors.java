@@ -13,6 +13,8 @@ final class ClassicErrors {
         return switch (refusal.reason()) {
             case FENCED -> Errors.ILLEGAL_GENERATION;
             case MEMBER_FENCED -> Errors.FENCED_INSTANCE_ID;
+            // A deletion has met staged offsets.
+            case TRANSACTION_PENDING -> Errors.NON_EMPTY_GROUP;
             case LIMIT_REACHED -> Errors.GROUP_MAX_SIZE_REACHED;
             // The Java client gives up if a sync is answered with COORDINATOR_LOAD_IN_PROGRESS.
             case OVERLOADED, QUOTA_EXCEEDED -> Errors.COORDINATOR_NOT_AVAILABLE;

@@ -11,6 +11,7 @@ import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 
 /** Lists the APIs of offsets, and of consumer groups whose coordinator assigns the partitions (KIP-848). */
 public final class ConsumerApis {
@@ -20,7 +21,9 @@ public final class ConsumerApis {
         TopicIds ids = new TopicIds(host);
         NamedTopics names = new NamedTopics(host.door(), ids);
         apis.add(FindCoordinatorRequestData.class, 0, 6, new FindCoordinator(new Brokers(host))::serve);
-        apis.add(OffsetCommitRequestData.class, 2, 10, new OffsetCommit(names)::serve);
+        OffsetCommit commits = new OffsetCommit(names);
+        apis.add(OffsetCommitRequestData.class, 2, 10, commits::serve);
+        apis.add(TxnOffsetCommitRequestData.class, 0, 6, request -> new TxnOffsetCommit(request).serve(commits));
         apis.add(OffsetFetchRequestData.class, 1, 10, new OffsetFetch(host.door(), names)::serve);
         apis.add(OffsetDeleteRequestData.class, 0, 0, new OffsetDelete(host.door())::serve);
         apis.add(ConsumerGroupHeartbeatRequestData.class, 0, 1, new ConsumerGroupHeartbeat(ids)::serve);

@@ -4,11 +4,13 @@ package io.quorate.kafka.groups;
 import static java.util.Objects.requireNonNullElse;
 
 import io.quorate.kafka.wire.Request;
+import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.OffsetApi.Offset;
 import io.quorate.node.api.OffsetApi.Sender;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.door.access.Grant;
 import java.util.ArrayList;
@@ -17,6 +19,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -33,35 +37,76 @@ record OffsetCommit(NamedTopics names) {
     /** @param name empty if no topic has the id */
     private record Topic(OffsetCommitRequestTopic asked, Optional<String> name) {}
 
-    void serve(Request<OffsetCommitRequestData> request) {
-        List<OffsetCommitRequestTopic> asked = request.body().topics();
-        if (request.version() < TOPIC_IDS) {
-            commit(
-                    request,
-                    asked.stream()
-                            .map(topic -> new Topic(topic, Optional.of(topic.name())))
-                            .toList());
-        } else {
-            names.whenKnown(
-                    request,
-                    asked.stream().map(OffsetCommitRequestTopic::topicId),
-                    () -> commit(
-                            request,
-                            asked.stream()
-                                    .map(topic -> new Topic(topic, names.nameOf(topic.topicId())))
-                                    .toList()));
+    /** The ways in which the commits inside and outside of a transaction differ. */
+    interface Way {
+        Action action(Stream<String> topics);
+
+        void store(OffsetApi api, List<Offset> offsets, Consumer<Result<List<Optional<Refusal>>>> answer);
+
+        Errors errorOf(Refusal refusal);
+
+        /** @param refusal that of the whole request, which the response has for each partition */
+        void answer(OffsetCommitResponseData response, Optional<Refusal> refusal);
+    }
+
+    private record Plain(Request<OffsetCommitRequestData> request) implements Way {
+        @Override
+        public Action action(Stream<String> topics) {
+            return Actions.commit(request.body().groupId(), topics);
+        }
+
+        @Override
+        public void store(OffsetApi api, List<Offset> offsets, Consumer<Result<List<Optional<Refusal>>>> answer) {
+            OffsetCommitRequestData body = request.body();
+            Sender sender = new Sender(
+                    body.memberId(), requireNonNullElse(body.groupInstanceId(), ""), body.generationIdOrMemberEpoch());
+            api.replace(body.groupId(), sender, offsets, answer);
+        }
+
+        @Override
+        public Errors errorOf(Refusal refusal) {
+            return OffsetErrors.of(refusal);
+        }
+
+        @Override
+        public void answer(OffsetCommitResponseData response, Optional<Refusal> refusal) {
+            request.answer(response);
         }
     }
 
-    private void commit(Request<OffsetCommitRequestData> request, List<Topic> topics) {
+    void serve(Request<OffsetCommitRequestData> request) {
+        serve(request, request.body().topics(), request.version() >= TOPIC_IDS, new Plain(request));
+    }
+
+    void serve(Request<?> request, List<OffsetCommitRequestTopic> asked, boolean byId, Way way) {
+        Runnable commit = () -> commit(
+                request,
+                asked.stream()
+                        .map(topic ->
+                                new Topic(topic, byId ? names.nameOf(topic.topicId()) : Optional.of(topic.name())))
+                        .toList(),
+                byId,
+                way);
+        if (byId) {
+            names.whenKnown(request, asked.stream().map(OffsetCommitRequestTopic::topicId), commit);
+        } else {
+            commit.run();
+        }
+    }
+
+    private void commit(Request<?> request, List<Topic> topics, boolean byId, Way way) {
         Set<String> named = new LinkedHashSet<>();
         topics.forEach(topic -> topic.name().ifPresent(named::add));
         AllowedTopics.<List<Optional<Refusal>>>enter(
                 request,
-                some -> Actions.commit(request.body().groupId(), some),
+                way::action,
                 named,
-                allowed -> replace(request, offsetsOf(topics, allowed, request.version() >= TOPIC_IDS)),
-                (allowed, result) -> request.answer(response(topics, allowed, result)));
+                allowed -> store(way, offsetsOf(topics, allowed, byId)),
+                (allowed, result) -> way.answer(
+                        response(topics, allowed, result, way),
+                        result instanceof Result.Refused<?> refused
+                                ? Optional.of(refused.refusal())
+                                : Optional.empty()));
     }
 
     private List<Offset> offsetsOf(List<Topic> topics, Set<String> allowed, boolean byId) {
@@ -80,19 +125,15 @@ record OffsetCommit(NamedTopics names) {
         return offsets;
     }
 
-    private static Grant.Work<List<Optional<Refusal>>> replace(
-            Request<OffsetCommitRequestData> request, List<Offset> offsets) {
-        OffsetCommitRequestData body = request.body();
-        Sender sender = new Sender(
-                body.memberId(), requireNonNullElse(body.groupInstanceId(), ""), body.generationIdOrMemberEpoch());
+    private static Grant.Work<List<Optional<Refusal>>> store(Way way, List<Offset> offsets) {
         return offsets.isEmpty()
                 ? (grant, answer) -> answer.accept(new Result.Ok<>(List.of()))
-                : (grant, answer) -> grant.groups().orRefuse(answer, groups -> groups.kafkaOffsets()
-                        .replace(body.groupId(), sender, offsets, answer));
+                : (grant, answer) ->
+                        grant.groups().orRefuse(answer, groups -> way.store(groups.kafkaOffsets(), offsets, answer));
     }
 
     private static OffsetCommitResponseData response(
-            List<Topic> topics, Set<String> allowed, Result<List<Optional<Refusal>>> result) {
+            List<Topic> topics, Set<String> allowed, Result<List<Optional<Refusal>>> result, Way way) {
         Result<Iterator<Optional<Refusal>>> verdicts = result.map(List::iterator);
         OffsetCommitResponseData response = new OffsetCommitResponseData();
         for (Topic topic : topics) {
@@ -104,22 +145,23 @@ record OffsetCommit(NamedTopics names) {
                         .add(new OffsetCommitResponsePartition()
                                 .setPartitionIndex(partition.partitionIndex())
                                 .setErrorCode(
-                                        nextError(topic, allowed, verdicts).code()));
+                                        nextError(topic, allowed, verdicts, way).code()));
             }
             response.topics().add(answered);
         }
         return response;
     }
 
-    private static Errors nextError(Topic topic, Set<String> allowed, Result<Iterator<Optional<Refusal>>> verdicts) {
+    private static Errors nextError(
+            Topic topic, Set<String> allowed, Result<Iterator<Optional<Refusal>>> verdicts, Way way) {
         if (!(verdicts instanceof Result.Ok<Iterator<Optional<Refusal>>> rest)) {
-            return OffsetErrors.of(((Result.Refused<?>) verdicts).refusal());
+            return way.errorOf(((Result.Refused<?>) verdicts).refusal());
         }
         if (topic.name().isEmpty()) {
             return Errors.UNKNOWN_TOPIC_ID;
         }
         return allowed.contains(topic.name().get())
-                ? rest.value().next().map(OffsetErrors::of).orElse(Errors.NONE)
+                ? rest.value().next().map(way::errorOf).orElse(Errors.NONE)
                 : Errors.TOPIC_AUTHORIZATION_FAILED;
     }
 }

@@ -7,6 +7,7 @@ import io.quorate.kafka.wire.Request;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.OffsetApi.Offset;
 import io.quorate.node.api.OffsetApi.Sender;
+import io.quorate.node.api.OffsetApi.Stable;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.door.Door;
@@ -64,21 +65,28 @@ record OffsetFetch(Door door, NamedTopics names) {
         return requireNonNullElse(group.topics(), List.of());
     }
 
-    private void fetch(Request<?> request, OffsetFetchRequestGroup group, Consumer<OffsetFetchResponseGroup> done) {
+    private void fetch(
+            Request<OffsetFetchRequestData> request,
+            OffsetFetchRequestGroup group,
+            Consumer<OffsetFetchResponseGroup> done) {
         boolean all = group.topics() == null;
         Set<String> named = new LinkedHashSet<>();
         topicsOf(group).forEach(topic -> nameOf(request, topic).ifPresent(named::add));
         Sender sender = new Sender(requireNonNullElse(group.memberId(), ""), "", group.memberEpoch());
-        AllowedTopics.<List<Offset>>enter(
+        AllowedTopics.<Stable>enter(
                 request,
                 topics -> Actions.getOffsets(group.groupId(), topics),
                 named,
                 allowed -> (grant, answer) -> grant.groups().orRefuse(answer, groups -> groups.kafkaOffsets()
-                        .fetch(group.groupId(), sender, topic -> all || allowed.contains(topic), answer)),
+                        .fetchStable(group.groupId(), sender, topic -> all || allowed.contains(topic), answer)),
                 (allowed, result) -> result.ifOkOrElse(
-                        offsets -> done.accept(new OffsetFetchResponseGroup()
-                                .setGroupId(group.groupId())
-                                .setTopics(all ? everything(offsets) : selected(request, group, allowed, offsets))),
+                        found -> {
+                            Map<TopicPartition, OffsetFetchResponsePartitions> stored =
+                                    answers(found, request.body().requireStable());
+                            done.accept(new OffsetFetchResponseGroup()
+                                    .setGroupId(group.groupId())
+                                    .setTopics(all ? everything(stored) : selected(request, group, allowed, stored)));
+                        },
                         refusal -> done.accept(refused(group.groupId(), refusal))));
     }
 
@@ -92,25 +100,39 @@ record OffsetFetch(Door door, NamedTopics names) {
                 .setErrorCode(OffsetErrors.of(refusal).code());
     }
 
-    private List<OffsetFetchResponseTopics> everything(List<Offset> offsets) {
-        Map<String, OffsetFetchResponseTopics> topics = new LinkedHashMap<>();
-        for (Offset offset : offsets) {
-            topics.computeIfAbsent(offset.partition().topic(), name -> new OffsetFetchResponseTopics()
-                            .setName(name)
-                            .setTopicId(names.idOf(name)))
-                    .partitions()
-                    .add(stored(offset));
+    /** By partitions without a group id. */
+    private Map<TopicPartition, OffsetFetchResponsePartitions> answers(Stable found, boolean requireStable) {
+        Map<TopicPartition, OffsetFetchResponsePartitions> all = new LinkedHashMap<>();
+        for (Offset offset : found.offsets()) {
+            all.put(
+                    new TopicPartition(
+                            offset.partition().topic(), offset.partition().partition()),
+                    stored(offset));
         }
+        if (requireStable) {
+            found.pending()
+                    .forEach(pending -> all.put(
+                            new TopicPartition(pending.topic(), pending.partition()),
+                            absent(pending.partition(), Errors.UNSTABLE_OFFSET_COMMIT.code())));
+        }
+        return all;
+    }
+
+    private List<OffsetFetchResponseTopics> everything(Map<TopicPartition, OffsetFetchResponsePartitions> stored) {
+        Map<String, OffsetFetchResponseTopics> topics = new LinkedHashMap<>();
+        stored.forEach((partition, answer) -> topics.computeIfAbsent(
+                        partition.topic(),
+                        name -> new OffsetFetchResponseTopics().setName(name).setTopicId(names.idOf(name)))
+                .partitions()
+                .add(answer));
         return List.copyOf(topics.values());
     }
 
     private List<OffsetFetchResponseTopics> selected(
-            Request<?> request, OffsetFetchRequestGroup group, Set<String> allowed, List<Offset> offsets) {
-        Map<TopicPartition, Offset> stored = new LinkedHashMap<>();
-        offsets.forEach(offset -> stored.put(
-                new TopicPartition(
-                        offset.partition().topic(), offset.partition().partition()),
-                offset));
+            Request<?> request,
+            OffsetFetchRequestGroup group,
+            Set<String> allowed,
+            Map<TopicPartition, OffsetFetchResponsePartitions> stored) {
         // A partition that is named again and again would multiply its text.
         Set<TopicPartition> answered = new LinkedHashSet<>();
         return topicsOf(group).stream()
@@ -124,11 +146,11 @@ record OffsetFetch(Door door, NamedTopics names) {
                             .setTopicId(topic.topicId());
                     for (int number : topic.partitionIndexes()) {
                         TopicPartition partition = new TopicPartition(name.orElse(""), number);
-                        Offset offset = stored.get(partition);
+                        OffsetFetchResponsePartitions offset = stored.get(partition);
                         if (offset == null) {
                             response.partitions().add(absent(number, error.code()));
                         } else if (answered.add(partition)) {
-                            response.partitions().add(stored(offset));
+                            response.partitions().add(offset);
                         }
                     }
                     return response;
