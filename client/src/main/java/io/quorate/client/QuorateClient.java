@@ -15,6 +15,7 @@ import io.quorate.client.internal.admin.ClusterAdmin;
 import io.quorate.client.internal.admin.FreshTopics;
 import io.quorate.client.internal.admin.GroupAdmin;
 import io.quorate.client.internal.admin.SecurityCalls;
+import io.quorate.client.internal.admin.TransactionAdmin;
 import io.quorate.client.internal.consumer.PollingConsumer;
 import io.quorate.client.internal.group.OpenConsumers;
 import io.quorate.client.internal.net.ClientLoop;
@@ -36,6 +37,7 @@ import io.quorate.client.internal.route.ReadSource;
 import io.quorate.client.internal.route.TopicValues;
 import io.quorate.client.internal.session.AppendSessions;
 import io.quorate.client.security.SecurityAdmin;
+import io.quorate.client.transaction.Transactions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -124,6 +126,12 @@ public final class QuorateClient implements AutoCloseable {
     public Groups groups() {
         checkOpen();
         return groups;
+    }
+
+    /** Lists, describes and aborts transactions. */
+    public Transactions transactions() {
+        checkOpen();
+        return new TransactionAdmin(cluster);
     }
 
     /** Everything that this client has written and read, for {@link ReadConsistency#SESSION}. Also after the close. */

@@ -519,7 +519,8 @@ class ArchitectureTest {
                                         "io.quorate.client.codec",
                                         "io.quorate.client.consumer",
                                         "io.quorate.client.flow",
-                                        "io.quorate.client.security")
+                                        "io.quorate.client.security",
+                                        "io.quorate.client.transaction")
                                 .and()
                                 .doNotHaveSimpleName("ProtobufCodec")
                                 .and(describe("users can name", ArchitectureTest::isPublicToUsers))
@@ -529,6 +530,7 @@ class ArchitectureTest {
                                         "io.quorate.client.consumer",
                                         "io.quorate.client.flow",
                                         "io.quorate.client.security",
+                                        "io.quorate.client.transaction",
                                         "javax.sql"))),
                 rule(
                         "OpenTelemetry is optional, so only the two packages for traces use it",

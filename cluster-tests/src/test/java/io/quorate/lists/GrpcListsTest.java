@@ -26,6 +26,7 @@ import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.SearchServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.v1.TransactionServiceGrpc;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -139,6 +140,7 @@ class GrpcListsTest {
                         LogServiceGrpc.getServiceDescriptor(),
                         SearchServiceGrpc.getServiceDescriptor(),
                         GroupServiceGrpc.getServiceDescriptor(),
+                        TransactionServiceGrpc.getServiceDescriptor(),
                         TopicServiceGrpc.getServiceDescriptor(),
                         ClusterServiceGrpc.getServiceDescriptor(),
                         SecurityServiceGrpc.getServiceDescriptor(),

@@ -114,6 +114,10 @@ class AbsurdRequestsTest {
         if (group != null) {
             return prototype.toBuilder().setField(group, "readers").build();
         }
+        FieldDescriptor transaction = prototype.getDescriptorForType().findFieldByName("transactional_id");
+        if (transaction != null) {
+            return prototype.toBuilder().setField(transaction, "copier").build();
+        }
         FieldDescriptor topic = prototype.getDescriptorForType().findFieldByName("topic");
         String message = prototype.getDescriptorForType().getName();
         // Creation and deletion use another name, so that the topic of the other requests stays.

@@ -41,7 +41,8 @@ final class AccessMatrix {
 
     /** Outcomes that only a service gives. Some samples are meant to fail there, so that they destroy nothing. */
     private static final Pattern SERVED = Pattern.compile(
-            "OK|NOT?_LEADER|INVALID_ARGUMENT|CORRUPT_BATCH|CHANGE_REFUSED|GROUP_NOT_EMPTY|(TOPIC|UNKNOWN)_\\w+");
+            "OK|NOT?_LEADER|INVALID_ARGUMENT|CORRUPT_BATCH|CHANGE_REFUSED|GROUP_NOT_EMPTY|(TOPIC|UNKNOWN)_\\w+"
+                    + "|PRODUCER_FENCED|INVALID_TRANSACTION_STATE");
 
     private record Row(String name, String needs, String sample) {
         List<String> rights() {

@@ -241,7 +241,8 @@ class ServedLogTest {
                         "quorate.v1.LogService",
                         "quorate.v1.SearchService",
                         "quorate.v1.SecurityService",
-                        "quorate.v1.TopicService"),
+                        "quorate.v1.TopicService",
+                        "quorate.v1.TransactionService"),
                 answer.get().getListServicesResponse().getServiceList().stream()
                         .map(ServiceResponse::getName)
                         .sorted()

@@ -17,6 +17,7 @@ import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.v1.TransactionServiceGrpc;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +29,7 @@ public record AnyCall(Status status, Metadata trailers) {
     private static final List<ServiceDescriptor> SERVICES = List.of(
             LogServiceGrpc.getServiceDescriptor(),
             GroupServiceGrpc.getServiceDescriptor(),
+            TransactionServiceGrpc.getServiceDescriptor(),
             TopicServiceGrpc.getServiceDescriptor(),
             ClusterServiceGrpc.getServiceDescriptor());
 

@@ -252,7 +252,7 @@ public final class Actions {
     }
 
     public static Action initTransaction(String name) {
-        return needs("InitTransaction", transaction(WRITE, name));
+        return needs("InitTransactions", transaction(WRITE, name));
     }
 
     public static Action enlist(String name, Stream<String> topics) {

@@ -15,6 +15,7 @@ import io.quorate.v1.ReadTopicResponse;
 import io.quorate.v1.SearchServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.v1.TransactionServiceGrpc;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -23,9 +24,10 @@ final class Routes {
     private static final String TOPIC = "/v1/topics/{topic}";
     private static final String PARTITION = TOPIC + "/partitions/{partition}";
     private static final String GROUP = "/v1/groups/{group}";
+    private static final String TRANSACTION = "/v1/transactions/{transactionalId}";
     private static final String USER = "/v1/users/{user}";
 
-    static final List<Route> ALL = Stream.of(log(), topics(), groups(), cluster(), inspection(), logins(), rights())
+    static final List<Route> ALL = Stream.of(log(), topics(), groups(), transactions(), cluster(), inspection(), logins(), rights())
             .flatMap(List::stream)
             .toList();
 
@@ -113,6 +115,25 @@ final class Routes {
                         GROUP + "/coordinator",
                         GroupServiceGrpc.getFindCoordinatorMethod(),
                         "Find the group's coordinator"));
+    }
+
+    private static List<Route> transactions() {
+        return List.of(
+                Route.of(
+                        "GET",
+                        "/v1/transactions",
+                        TransactionServiceGrpc.getListTransactionsMethod(),
+                        "List the transactional ids"),
+                Route.of(
+                        "GET",
+                        TRANSACTION,
+                        TransactionServiceGrpc.getDescribeTransactionMethod(),
+                        "Get the open or last transaction of an id"),
+                Route.of(
+                        "POST",
+                        TRANSACTION + "/abort",
+                        TransactionServiceGrpc.getAbortTransactionMethod(),
+                        "Abort an open transaction"));
     }
 
     private static List<Route> cluster() {

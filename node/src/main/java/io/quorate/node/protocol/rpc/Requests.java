@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.Message;
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.v1.TransactionProducer;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
@@ -51,6 +53,13 @@ public final class Requests {
 
     public static TopicPartition partition(String topic, int partition, long groupId) throws InvalidRequestException {
         return new TopicPartition(topic, count("partition", partition), number("group_id", groupId));
+    }
+
+    public static ProducerEpoch producer(TransactionProducer producer) throws InvalidRequestException {
+        if (producer.getId() == 0) {
+            throw new InvalidRequestException("producer", "give the one of InitTransactions or the last EndTransaction");
+        }
+        return new ProducerEpoch(number("producer.id", producer.getId()), count("producer.epoch", producer.getEpoch()));
     }
 
     public static int count(String field, int unsigned) throws InvalidRequestException {

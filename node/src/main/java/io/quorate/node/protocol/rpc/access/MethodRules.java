@@ -27,6 +27,7 @@ import io.quorate.v1.ResetTarget;
 import io.quorate.v1.SearchServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.v1.TransactionServiceGrpc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -37,7 +38,7 @@ import java.util.stream.Stream;
  */
 final class MethodRules {
     private static final List<MethodRule<?, ?>> ALL = Stream.of(
-                    log(), topics(), groups(), cluster(), inspection(), security(), standard())
+                    log(), topics(), groups(), transactions(), cluster(), inspection(), security(), standard())
             .flatMap(List::stream)
             .toList();
 
@@ -142,6 +143,23 @@ final class MethodRules {
 
     private static List<String> topicsOf(List<GroupPartition> partitions) {
         return partitions.stream().map(GroupPartition::getTopic).toList();
+    }
+
+    private static List<MethodRule<?, ?>> transactions() {
+        return List.of(
+                rule(TransactionServiceGrpc.getListTransactionsMethod(), Actions.LIST_TRANSACTIONS),
+                rule(
+                        TransactionServiceGrpc.getInitTransactionsMethod(),
+                        request -> Actions.initTransaction(request.getTransactionalId())),
+                rule(
+                        TransactionServiceGrpc.getEndTransactionMethod(),
+                        request -> Actions.endTransaction(request.getTransactionalId())),
+                rule(
+                        TransactionServiceGrpc.getDescribeTransactionMethod(),
+                        request -> Actions.describeTransaction(request.getTransactionalId())),
+                rule(
+                        TransactionServiceGrpc.getAbortTransactionMethod(),
+                        request -> Actions.abortTransaction(request.getTransactionalId())));
     }
 
     private static List<MethodRule<?, ?>> cluster() {

@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/**
+ * How does an application write to many partitions at once, all or none?
+ *
+ * <p>Start with {@link io.quorate.client.transaction.Transactions}.
+ */
+@NullMarked
+package io.quorate.client.transaction;
+
+import org.jspecify.annotations.NullMarked;
