@@ -90,6 +90,10 @@ class GrpcListsTest {
         row("Join hello.former_member_ids", 8, HELLO);
         row("Join heartbeat.held", 12_000, HELLO, "heartbeat { sequence: 1 }");
         row("Commit offsets", 12_000, "group: 'readers' offsets { topic: 'orders' }");
+        row(
+                "CommitInTransaction commit.offsets",
+                12_000,
+                "transactional_id: 'till' producer { id: 1 } commit { group: 'readers' offsets { topic: 'orders' } }");
         row("GetOffsets topics", 1_000, "group: 'readers' topics: 'orders'");
         row("Reset targets", 12_000, "group: 'readers' targets { topic: 'orders' start: true }");
         row("DeleteOffsets topics", 1_000, "group: 'readers' topics: 'orders'");

@@ -24,7 +24,7 @@ final class Rights {
     private static final String LOGIN = "login";
 
     /** The order of the rows, by the first right that they need. */
-    private static final List<String> RESOURCES = List.of("topic", "group", "cluster", LOGIN, NOTHING);
+    private static final List<String> RESOURCES = List.of("topic", "group", "transaction", "cluster", LOGIN, NOTHING);
 
     /**
      * @param rights each with operation and kind of resource, such as "read topic"
@@ -35,7 +35,7 @@ final class Rights {
             return new Call(
                     name,
                     sampleRights.stream()
-                            .map(right -> right.replaceFirst("( topic| group) .*", "$1"))
+                            .map(right -> right.replaceFirst("( topic| group| transaction) .*", "$1"))
                             .toList(),
                     when);
         }

@@ -88,7 +88,9 @@ public final class TransactionAdmin implements Transactions {
                         .findFirst()
                         .orElse(State.OTHER),
                 status.getEnding(),
-                Optional.of(status.getBeginTimeMs()).filter(millis -> millis > 0).map(Instant::ofEpochMilli),
+                Optional.of(status.getBeginTimeMs())
+                        .filter(millis -> millis > 0)
+                        .map(Instant::ofEpochMilli),
                 Duration.ofMillis(status.getAgeMs()),
                 status.getParticipantsList().stream()
                         .map(each -> new TopicPartition(each.getTopic(), each.getPartition()))

@@ -27,7 +27,8 @@ final class Routes {
     private static final String TRANSACTION = "/v1/transactions/{transactionalId}";
     private static final String USER = "/v1/users/{user}";
 
-    static final List<Route> ALL = Stream.of(log(), topics(), groups(), transactions(), cluster(), inspection(), logins(), rights())
+    static final List<Route> ALL = Stream.of(
+                    log(), topics(), groups(), transactions(), cluster(), inspection(), logins(), rights())
             .flatMap(List::stream)
             .toList();
 

@@ -57,7 +57,8 @@ public final class Requests {
 
     public static ProducerEpoch producer(TransactionProducer producer) throws InvalidRequestException {
         if (producer.getId() == 0) {
-            throw new InvalidRequestException("producer", "give the one of InitTransactions or the last EndTransaction");
+            throw new InvalidRequestException(
+                    "producer", "give the one of InitTransactions or the last EndTransaction");
         }
         return new ProducerEpoch(number("producer.id", producer.getId()), count("producer.epoch", producer.getEpoch()));
     }

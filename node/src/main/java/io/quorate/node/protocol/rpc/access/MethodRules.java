@@ -114,6 +114,12 @@ final class MethodRules {
                         request -> Actions.commit(
                                 request.getGroup(),
                                 request.getOffsetsList().stream().map(OffsetCommit::getTopic))),
+                rule(
+                        GroupServiceGrpc.getCommitInTransactionMethod(),
+                        request -> Actions.stageOffsets(
+                                request.getTransactionalId(),
+                                request.getCommit().getGroup(),
+                                request.getCommit().getOffsetsList().stream().map(OffsetCommit::getTopic))),
                 rule(GroupServiceGrpc.getResetMethod(), MethodRules::toReset)
                         .relaying(response -> topicsOf(response.getPartitionsList())),
                 rule(

@@ -7,6 +7,7 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.state.Usage;
 import io.quorate.node.cluster.report.GroupCodec;
@@ -19,6 +20,7 @@ import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.v1.CommitInTransactionRequest;
 import io.quorate.v1.CommitRequest;
 import io.quorate.v1.CommitResponse;
 import io.quorate.v1.DeleteGroupRequest;
@@ -111,6 +113,18 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
                 client,
                 GroupResponses::committed,
                 (groups, answer) -> groups.commit(GroupArguments.commit(request), answer));
+    }
+
+    @Override
+    public void commitInTransaction(CommitInTransactionRequest request, StreamObserver<CommitResponse> client) {
+        serve(
+                client,
+                GroupResponses::committed,
+                (groups, answer) -> groups.stage(
+                        GroupArguments.commit(request.getCommit()),
+                        new TransactionRef(request.getTransactionalId(), true),
+                        Requests.producer(request.getProducer()),
+                        answer));
     }
 
     @Override

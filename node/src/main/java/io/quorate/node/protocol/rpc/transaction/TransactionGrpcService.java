@@ -127,10 +127,9 @@ public final class TransactionGrpcService extends TransactionServiceGrpc.Transac
                 .setBeginTimeMs(beganMillis)
                 .setAgeMs(beganMillis == 0 ? 0 : Math.max(0, grant.node().timeMillis() - beganMillis))
                 .setCoordinatorPartition(transaction.coordinatorPartition());
-        transaction
-                .participants()
-                .forEach(each ->
-                        status.addParticipantsBuilder().setTopic(each.topic()).setPartition(each.partition()));
+        transaction.participants().forEach(each -> status.addParticipantsBuilder()
+                .setTopic(each.topic())
+                .setPartition(each.partition()));
         return status.build();
     }
 
