@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client;
 
-/** Which replicas may answer a read, and how current the answer is. Only committed records are ever returned. */
+/**
+ * Which replicas may answer a read, and how current the answer is.
+ *
+ * <p>With all levels but {@link #READ_UNCOMMITTED}, the log ends at the <em>stable offset</em>: before the first record of
+ * the oldest open transaction. Aborted records are left out.
+ */
 public enum ReadConsistency {
     /** The leader answers. The answer covers all records that were acknowledged before the request. */
     LEADER,
@@ -30,5 +35,13 @@ public enum ReadConsistency {
      * machine can break it. A replica learns how fresh it is only when a read makes it ask the other nodes. So one that
      * is cut off may refuse even a wide bound.
      */
-    BOUNDED
+    BOUNDED,
+
+    /** As {@link #LEADER}, and the answer has the records of open and aborted transactions too. {@link Values} never has. */
+    READ_UNCOMMITTED;
+
+    /** Whether only the leader answers. */
+    public boolean needsLeader() {
+        return this == LEADER || this == READ_UNCOMMITTED;
+    }
 }

@@ -16,7 +16,7 @@ import java.util.OptionalLong;
  * @param untilOffset   stop before this offset. If compaction has passed it, keys that were written again may be missing.
  *                      A read from {@link Position.Earliest} then ends with INVALID_ARGUMENT, after its last record
  * @param limit         stop after this many records; 0: no limit
- * @param follow        wait for further records, instead of ending at the high-water mark
+ * @param follow        wait for further records, instead of ending where the log ends now
  * @param consistency   which replicas may answer, and how current the answer is
  * @param preferredNode if several replicas may answer, the one on this node is asked first; without it, readers spread
  *                      over the replicas. A read that had to move to another node stays there as long as it can
@@ -42,7 +42,7 @@ public record ReaderConfig(
         /** At the first offset that is still kept. */
         record Earliest() implements Position {}
 
-        /** At the end of the log, as it is when the reader is opened. */
+        /** At the end of the log, as it is when the reader is opened; so before any transaction that is open then. */
         record Latest() implements Position {}
 
         /** At this offset, which may be the next one to be written. */
@@ -93,7 +93,7 @@ public record ReaderConfig(
             throw new IllegalArgumentException(
                     "limit is " + limit + ", untilOffset is " + untilOffset + "; neither may be negative");
         }
-        if (preferredNode.isPresent() && consistency == ReadConsistency.LEADER) {
+        if (preferredNode.isPresent() && consistency.needsLeader()) {
             throw new IllegalArgumentException("node " + preferredNode.getAsInt()
                     + " is preferred, but only the leader may answer; choose another consistency");
         }

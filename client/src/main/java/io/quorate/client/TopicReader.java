@@ -37,6 +37,11 @@ public interface TopicReader extends AutoCloseable {
         return Optional.empty();
     }
 
+    /** By partition: see {@link Reader#heldBackAt()}. */
+    default Map<Integer, Long> heldBackAt() {
+        return Map.of();
+    }
+
     /** Closes the reader. Any thread may do so: a waiting {@link #poll} then throws IllegalStateException. */
     @Override
     void close();

@@ -53,6 +53,11 @@ public interface Values {
 
         /** How far the answer may have been behind; empty if the replica could prove no bound. */
         Optional<Duration> staleness();
+
+        /** Whether an open transaction hides later records. Compare-and-set fails until it has ended, so pause first. */
+        default boolean isHeldBack() {
+            return false;
+        }
     }
 
     /** @throws QuorateException if no suitable replica answers */

@@ -13,6 +13,9 @@ import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.Reader;
+import io.quorate.client.ReaderConfig;
+import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.ConsumerConfig;
@@ -27,6 +30,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -146,8 +150,12 @@ final class DeadLettersResendVerb extends ClientVerb {
         // Later letters are left for the next run: they may be these very records, which have failed again.
         Map<TopicPartition, Long> ends = new HashMap<>();
         for (GroupPosition at : backlog.positions()) {
-            ends.put(at.partition(), at.highWatermark().orElseThrow());
+            ends.put(at.partition(), endOf(client, at));
         }
+        Set<TopicPartition> unfinished = new HashSet<>();
+        backlog.positions().stream()
+                .filter(at -> Backlog.startOf(at) < ends.getOrDefault(at.partition(), 0L))
+                .forEach(at -> unfinished.add(at.partition()));
         ConsumerConfig config =
                 ConsumerConfig.DEFAULT.withCommitMode(CommitMode.MANUAL).withGapHandler(gap -> onGap(backlog, gap));
         try (GroupConsumer member = client.consumer(Backlog.groupOf(topic), topic, config)) {
@@ -164,11 +172,27 @@ final class DeadLettersResendVerb extends ClientVerb {
                     done.ifPresent(place -> member.commit(List.of(place)));
                     done = Optional.empty();
                 }
-                member.progress().values().forEach(progress -> progress.trouble()
-                        .ifPresent(error -> {
-                            throw error;
-                        }));
+                member.progress().forEach((partition, progress) -> {
+                    if (progress.trouble().isPresent()) {
+                        throw progress.trouble().get();
+                    }
+                    // Aborted records may lie between the last letter and the end, and another resend waits for the
+                    // end.
+                    long end = ends.getOrDefault(partition, 0L);
+                    if (progress.position().orElse(0) >= end && unfinished.remove(partition)) {
+                        member.commit(List.of(new Checkpoint(partition, 0, end)));
+                    }
+                });
             }
+        }
+    }
+
+    /** The end of the partition for a reader: an open transaction holds back its later letters. */
+    private long endOf(QuorateClient client, GroupPosition at) {
+        ReaderConfig nothing =
+                ReaderConfig.fromStart().withPosition(Position.latest()).withUntilOffset(0);
+        try (Reader reader = client.reader(topic, at.partition().partition(), nothing)) {
+            return reader.position();
         }
     }
 

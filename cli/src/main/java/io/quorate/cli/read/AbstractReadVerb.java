@@ -87,6 +87,11 @@ abstract class AbstractReadVerb extends ClientVerb {
     @Mixin
     private final ReplicaOptions replicas = new ReplicaOptions();
 
+    @Option(
+            names = "--uncommitted",
+            description = "Also read the records of open and aborted transactions. Only the leader answers.")
+    private boolean uncommitted;
+
     @Mixin
     private final SessionFile session = new SessionFile();
 
@@ -114,7 +119,8 @@ abstract class AbstractReadVerb extends ClientVerb {
         KeySeparator separator = keySeparator == null ? null : new KeySeparator(keySeparator);
         TimeKind time = by == null ? TimeKind.APPEND_TIME : TimeKind.parse(by);
         RecordPrinter printer = new RecordPrinter(terminal(), where.topic(), format, separator, nullValue, time);
-        ReplicaChoice choice = replicas.choice(session.isGiven(), follow || group != null);
+        ReplicaChoice choice =
+                uncommitted ? replicas.uncommitted() : replicas.choice(session.isGiven(), follow || group != null);
         Selection selection = selection(from, time);
         if (group != null) {
             if (last != null || until != null || !filter.isEmpty() || time == TimeKind.TIMESTAMP) {
@@ -140,6 +146,9 @@ abstract class AbstractReadVerb extends ClientVerb {
                     reader.follow(numbers.get(0));
                 }
             });
+            if (!follow) {
+                partitions.tellIfHeldBack();
+            }
             if (!follow && by == null && selection.hasTime() && !reader.printedAny()) {
                 terminal().error("no record found by append time; --by timestamp looks at the times from producers");
             }

@@ -16,6 +16,7 @@ import io.quorate.cli.output.TextBytes;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.Values;
+import io.quorate.client.consumer.TopicPartition;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -127,6 +128,10 @@ public final class GetVerb extends ClientVerb {
             latest.record().ifPresent(printer::print);
         }
         terminal().flush();
+        if (latest.isHeldBack()) {
+            new OpenTransactions(terminal())
+                    .tell(Map.of(new TopicPartition(topic, latest.partition()), latest.nextOffset()));
+        }
         if (replicas.namesFreshness()) {
             terminal()
                     .error(latest.staleness()

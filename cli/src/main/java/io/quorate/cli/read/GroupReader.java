@@ -85,6 +85,7 @@ final class GroupReader {
     }
 
     private void printAll(QuorateClient client, GroupConsumer member, String group) {
+        OpenTransactions transactions = new OpenTransactions(terminal);
         long lastRecordNanos = System.nanoTime();
         while (recordsLeft > 0 && !signalled && (follow || !isAtEnd(member))) {
             List<ConsumedRecord> records = member.poll(POLL);
@@ -95,6 +96,13 @@ final class GroupReader {
                 lastRecordNanos = System.nanoTime();
             }
             written.commitIfDue();
+            if (follow) {
+                transactions.observe(member::heldBackAt);
+            }
+        }
+        written.addEnds();
+        if (!follow && recordsLeft > 0) {
+            transactions.tell(member.heldBackAt());
         }
         if (!signalled && member.assignment().isEmpty()) {
             tellOfWaiting(group);

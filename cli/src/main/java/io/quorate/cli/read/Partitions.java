@@ -9,10 +9,13 @@ import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.ReceivedRecord;
 import io.quorate.client.TopicReader;
+import io.quorate.client.consumer.TopicPartition;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -29,12 +32,18 @@ final class Partitions {
 
     private boolean scanned;
 
+    private final OpenTransactions transactions;
+
+    /** The open transactions at which scans have ended. */
+    private final Map<Integer, Long> heldBack = new TreeMap<>();
+
     Partitions(QuorateClient client, String topic, ReplicaChoice choice, Terminal terminal, Duration timeout) {
         this.client = client;
         this.topic = topic;
         this.choice = choice;
         this.terminal = terminal;
         this.timeout = timeout;
+        this.transactions = new OpenTransactions(terminal);
     }
 
     /** The number of partitions, as fresh as the records are to be. */
@@ -58,6 +67,7 @@ final class Partitions {
         }
         // Unlike the admin's calls, a reader asks the chosen replica. One that ends at 0 fetches nothing.
         try (Reader reader = open(partition, new ReaderConfig(position, OptionalLong.of(0), 0, false))) {
+            reader.heldBackAt().ifPresent(offset -> heldBack.put(partition, offset));
             return reader.position();
         }
     }
@@ -79,7 +89,24 @@ final class Partitions {
                 terminal.flush();
             }
             note(reader.staleness());
+            reader.heldBackAt().ifPresent(offset -> heldBack.put(partition, offset));
         }
+    }
+
+    /** Says on standard error if an open transaction has ended a scan. */
+    void tellIfHeldBack() {
+        transactions.tell(named(heldBack));
+    }
+
+    /** See {@link OpenTransactions#observe}. */
+    void observeHeldBack(Supplier<Map<Integer, Long>> offsets) {
+        transactions.observe(() -> named(offsets.get()));
+    }
+
+    private Map<TopicPartition, Long> named(Map<Integer, Long> offsets) {
+        Map<TopicPartition, Long> named = new TreeMap<>();
+        offsets.forEach((partition, offset) -> named.put(new TopicPartition(topic, partition), offset));
+        return named;
     }
 
     private void note(Optional<Duration> staleness) {

@@ -78,6 +78,16 @@ final class ReplicaOptions {
                 consistency, namesNode ? OptionalInt.of(node(String.valueOf(replica))) : OptionalInt.empty(), bound);
     }
 
+    /** @throws CliException if an option asks for another replica than the leader */
+    ReplicaChoice uncommitted() {
+        ReplicaChoice named = choice(false, false);
+        if (!named.consistency().needsLeader()) {
+            throw CliException.usage(
+                    "--uncommitted reads at the leader", "leave out --replica, --freshness and --max-staleness");
+        }
+        return new ReplicaChoice(ReadConsistency.READ_UNCOMMITTED, named.node(), named.maxStaleness());
+    }
+
     /** Whether the user has named a level or a bound, and so wants to know how fresh the answer was. */
     boolean namesFreshness() {
         return freshness != null || maxStaleness != null;

@@ -14,6 +14,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Prints a selection of records, and perhaps follows the log. */
 final class SelectionReader {
@@ -57,14 +58,20 @@ final class SelectionReader {
 
     void follow(int partition) {
         try (Reader reader = outages.open(() -> partitions.open(partition, following()))) {
-            follow(() -> reader.poll(POLL), reader::isFinished, () -> Map.of(partition, reader.position()));
+            follow(
+                    () -> reader.poll(POLL),
+                    reader::isFinished,
+                    () -> Map.of(partition, reader.position()),
+                    () -> reader.heldBackAt().stream()
+                            .boxed()
+                            .collect(Collectors.toMap(offset -> partition, offset -> offset)));
         }
     }
 
     /** Follows all partitions, including those that are added later. */
     void followAll() {
         try (TopicReader reader = outages.open(() -> partitions.openAll(following()))) {
-            follow(() -> reader.poll(POLL), reader::isFinished, reader::positions);
+            follow(() -> reader.poll(POLL), reader::isFinished, reader::positions, reader::heldBackAt);
         }
     }
 
@@ -82,7 +89,10 @@ final class SelectionReader {
     }
 
     private void follow(
-            Supplier<List<ReceivedRecord>> poll, Supplier<Boolean> isFinished, Supplier<Map<Integer, Long>> positions) {
+            Supplier<List<ReceivedRecord>> poll,
+            Supplier<Boolean> isFinished,
+            Supplier<Map<Integer, Long>> positions,
+            Supplier<Map<Integer, Long>> heldBack) {
         if (selection.last().isPresent()) {
             // The last records end where the open reader begins, so none is missed or printed twice.
             printLast(positions.get());
@@ -91,6 +101,7 @@ final class SelectionReader {
         while (!isFinished.get() && recordsLeft > 0) {
             if (System.currentTimeMillis() >= untilMillis) {
                 positions.get().forEach((partition, next) -> printRest(partition, Position.offset(next)));
+                partitions.tellIfHeldBack();
                 return;
             }
             for (ReceivedRecord record : outages.poll(() -> partitions.pollOrTell(poll))) {
@@ -99,6 +110,7 @@ final class SelectionReader {
                 }
             }
             terminal.flush();
+            partitions.observeHeldBack(heldBack);
         }
     }
 

@@ -31,6 +31,9 @@ final class WrittenOffsets implements PartitionListener, Gap.Handler {
     /** An entry stays until its commit is acknowledged, so a commit that fails is repeated. */
     private final Map<TopicPartition, Checkpoint> uncommitted = new ConcurrentHashMap<>();
 
+    /** The last offset that was added for each partition. */
+    private final Map<TopicPartition, Long> ends = new ConcurrentHashMap<>();
+
     private volatile @Nullable GroupConsumer member;
     private CompletableFuture<Void> underWay = CompletableFuture.completedFuture(null);
     private long lastCommitNanos = System.nanoTime();
@@ -46,11 +49,29 @@ final class WrittenOffsets implements PartitionListener, Gap.Handler {
 
     void add(Checkpoint written) {
         uncommitted.put(written.partition(), written);
+        ends.put(written.partition(), written.nextOffset());
+    }
+
+    /**
+     * Adds the end of each partition that is written completely, so that the lag becomes 0 even if aborted records come
+     * last. The position of the member counts only the records of earlier polls.
+     */
+    void addEnds() {
+        requireNonNull(member).progress().forEach((partition, progress) -> {
+            long position = progress.position().orElse(0);
+            if (progress.lag().orElse(1) == 0 && position > ends.getOrDefault(partition, 0L)) {
+                add(new Checkpoint(partition, 0, position));
+            }
+        });
     }
 
     /** Starts a commit without waiting, so that printing goes on while the coordinator changes. */
     synchronized void commitIfDue() {
-        if (underWay.isDone() && !uncommitted.isEmpty() && System.nanoTime() - lastCommitNanos >= COMMIT_EVERY_NANOS) {
+        if (!underWay.isDone() || System.nanoTime() - lastCommitNanos < COMMIT_EVERY_NANOS) {
+            return;
+        }
+        addEnds();
+        if (!uncommitted.isEmpty()) {
             lastCommitNanos = System.nanoTime();
             List<Checkpoint> sent = List.copyOf(uncommitted.values());
             underWay = requireNonNull(member)

@@ -89,6 +89,11 @@ public interface Consumer extends AutoCloseable {
     /** Whether no further partition is on its way to this consumer, and all assigned ones have a lag of 0. */
     boolean isCaughtUp();
 
+    /** The partitions in which this consumer waits for an open transaction, with its first offset. Their lag is 0. */
+    default Map<TopicPartition, Long> heldBackAt() {
+        return Map.of();
+    }
+
     /**
      * Goes on at another position. The offset of earliest, latest or a time is looked up after this method returns.
      * While a run has unfinished records in the partition, the seek waits for all up to the last one that was started.

@@ -10,7 +10,8 @@ import java.util.OptionalLong;
  * How far a consumer is in one partition.
  *
  * @param position      the offset of the first record that is not processed; empty until the start is found
- * @param highWatermark the end of the log, as a node last reported it; empty before the first report
+ * @param highWatermark the end of the log, as a node last reported it; empty before the first report. While a
+ *                      transaction is open, that is its first offset
  * @param staleness     the age of the newest report whose end the position has reached; empty if there is none. Nodes
  *                      report an idle partition every two seconds
  * @param trouble       the reason why the partition cannot be read at the moment
@@ -20,7 +21,7 @@ public record Progress(
         OptionalLong highWatermark,
         Optional<Duration> staleness,
         Optional<QuorateException> trouble) {
-    /** The number of records that are not processed yet, or of their offsets in a compacted topic; empty if unknown. */
+    /** The number of records that are not processed yet, with compacted and aborted ones among them; empty if unknown. */
     public OptionalLong lag() {
         return position.isPresent() && highWatermark.isPresent()
                 ? OptionalLong.of(Math.max(0, highWatermark.getAsLong() - position.getAsLong()))

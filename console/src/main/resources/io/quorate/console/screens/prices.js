@@ -37,7 +37,7 @@ export async function priceOfTopic(topic, partitions) {
 
 /** @param {string} topic @param {number} partition @param {string} offset the first one to keep */
 export async function priceOfTrim(topic, partition, offset) {
-  const tail = await call('GET /v1/topics/{topic}/partitions/{partition}/tail', {topic, partition}).catch(() => undefined);
+  const tail = await call('GET /v1/topics/{topic}/partitions/{partition}/tail', {topic, partition, committed: false}).catch(() => undefined);
   if (!tail) {
     return notice('warn', `This deletes all records below offset ${offset}, for good. They could not be counted.`);
   }

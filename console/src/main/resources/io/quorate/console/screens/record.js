@@ -54,7 +54,9 @@ export async function fetchRecord(topic, {partition, offset}, {maxValueBytes, si
   if (record && BigInt(record.offset) === BigInt(offset)) {
     return record;
   }
-  const cause = BigInt(offset) < BigInt(log?.lowWatermark ?? 0) ? 'is trimmed' : BigInt(offset) >= BigInt(log?.highWatermark ?? 0) ? 'is beyond the end of the log' : 'cannot be read';
+  const cause = BigInt(offset) < BigInt(log?.lowWatermark ?? 0) ? 'is trimmed' : BigInt(offset) >= BigInt(log?.highWatermark ?? 0) ? 'is beyond the end of the log'
+    : log?.stableOffset && BigInt(offset) >= BigInt(log.stableOffset) ? 'is held back by an open transaction'
+    : log?.mayHaveHoles && log.undecodableRecords === '0' ? 'was compacted or aborted' : 'cannot be read';
   throw new Refusal(404, {message: `the record ${topic}/${partition}@${offset} ${cause}`});
 }
 

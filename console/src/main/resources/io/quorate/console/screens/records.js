@@ -167,7 +167,7 @@ function page(search, from) {
     const rows = back ? answer.records.toReversed() : answer.records;
     const reached = answer.partitions.filter(each => each.reached);
     const older = reached.reduce((sum, each) => sum + BigInt(each.fromOffset) - BigInt(each.lowWatermark), 0n);
-    const newer = reached.reduce((sum, each) => sum + BigInt(each.highWatermark) - BigInt(each.untilOffset), 0n);
+    const newer = reached.map(each => BigInt(each.stableOffset ?? each.highWatermark) - BigInt(each.untilOffset)).reduce((sum, left) => (left > 0n ? sum + left : sum), 0n);
     const total = older + newer + BigInt(answer.coveredRecords);
     const behind = (request.backwards ? newer : older) > 0n && linkWith({cursor: answer.startCursor, back: !back, record: ''});
     const ahead = !answer.complete && linkWith({cursor: answer.cursor, back, record: ''});
@@ -176,7 +176,7 @@ function page(search, from) {
     const unit = reached.some(each => each.mayHaveHoles) ? 'offset' : 'record';
     const summary = isFiltered(search)
       ? `${count(rows.length)} found in ${count(answer.coveredRecords)} of ${least}${plural(total, unit)}${ahead ? `; ${least}${count(answer.remainingRecords)} more to search` : ''}`
-      : `${unit === 'record' ? `${count(rows.length)} of` : `${plural(rows.length, 'record')} of a compacted topic with`} ${least}${plural(total, unit)}, the ${newestFirst ? 'newest' : 'oldest'} first`;
+      : `${unit === 'record' ? `${count(rows.length)} of` : `${plural(rows.length, 'record')} in`} ${least}${plural(total, unit)}, the ${newestFirst ? 'newest' : 'oldest'} first`;
     const [previous, next] = back ? [ahead, behind] : [behind, ahead];
     const searchOn = isFiltered(search) && !back && rows.length < PAGE_ROWS && ahead;
     return html`
@@ -230,9 +230,11 @@ function gaps(partitions) {
   const missing = partitions.filter(each => each.refusal ?? !each.reached);
   const undecodable = partitions.reduce((sum, each) => sum + BigInt(each.undecodableRecords), 0n);
   const first = missing.find(each => each.refusal) ?? missing[0];
-  return first || undecodable > 0n ? html`
+  const [held, ...alsoHeld] = partitions.filter(each => each.stableOffset !== undefined);
+  return first || held || undecodable > 0n ? html`
     <div class="padded stack">
       ${first ? notice('warn', `Records of partition ${first.partition}${missing.length > 1 ? ` and ${count(missing.length - 1)} more` : ''} are missing here. ${sentence(first.refusal?.message ?? 'the search ended before an answer came')}`) : nothing}
+      ${held ? notice('info', `An open transaction holds back the records of partition ${held.partition} from offset ${held.stableOffset} on${alsoHeld.length > 0 ? `, as in ${count(alsoHeld.length)} more` : ''}.`) : nothing}
       ${undecodable > 0n ? notice('warn', `Left out: ${plural(undecodable, 'record')} in batches that cannot be decoded.`) : nothing}
     </div>` : nothing;
 }

@@ -41,6 +41,7 @@ public final class Claim {
     private volatile State state = State.OWNED;
     private volatile boolean deleted;
     private Optional<QuorateException> trouble = Optional.empty();
+    private OptionalLong stableOffset = OptionalLong.empty();
     private long delivered = NONE;
     private long processed = NONE;
     private long pinned = NONE;
@@ -242,6 +243,15 @@ public final class Claim {
     synchronized void onReport(long highWatermark, long nowNanos) {
         trouble = Optional.empty();
         freshness.report(highWatermark, nowNanos);
+    }
+
+    /** @param offset empty unless a transaction is open */
+    synchronized void setStableOffset(OptionalLong offset) {
+        stableOffset = offset;
+    }
+
+    synchronized OptionalLong heldBackAt() {
+        return delivered >= stableOffset.orElse(Long.MAX_VALUE) ? stableOffset : OptionalLong.empty();
     }
 
     /** Returns whether the partition was well before. */

@@ -250,7 +250,7 @@ final class Cursor {
         } else if (obstacle instanceof Obstacle.Failed failed) {
             onFailure(feed, failed.error());
         } else if (idle && decoded.isEmpty() && doubt.isEmpty() && claim.passFinalHole(feed.position())) {
-            claim.generations().extendTo(feed.position());
+            claim.generations().extendTo(feed.position(), feed.holeGeneration());
         }
     }
 

@@ -79,7 +79,8 @@ final class Fetch implements PartitionFeed.Listener {
                 found.proven(),
                 claim.groupId(),
                 claim.generations().before(found.offset()),
-                claim.sweptOffset());
+                claim.sweptOffset(),
+                found.stableOffset());
         PartitionFeed opened =
                 new PartitionFeed(parts.scope(), claim.partition(), parts.following(), start, parts.demand(), this);
         feed = Optional.of(opened);
@@ -102,8 +103,9 @@ final class Fetch implements PartitionFeed.Listener {
     }
 
     @Override
-    public void onReport(long highWatermark) {
-        claim.onReport(highWatermark, parts.loop().nanoTime());
+    public void onReport(long endOffset) {
+        claim.setStableOffset(feed.map(PartitionFeed::stableOffset).orElse(OptionalLong.empty()));
+        claim.onReport(endOffset, parts.loop().nanoTime());
     }
 
     @Override

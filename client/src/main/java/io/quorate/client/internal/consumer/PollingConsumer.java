@@ -392,6 +392,13 @@ public class PollingConsumer implements Consumer {
     }
 
     @Override
+    public Map<TopicPartition, Long> heldBackAt() {
+        Map<TopicPartition, Long> offsets = new TreeMap<>();
+        claims().forEach(claim -> claim.heldBackAt().ifPresent(offset -> offsets.put(claim.partition(), offset)));
+        return offsets;
+    }
+
+    @Override
     public boolean isCaughtUp() {
         long now = loop.nanoTime();
         return inbox.complete()

@@ -37,8 +37,15 @@ public final class SeenGenerations {
         endOffset = end;
     }
 
-    /** Notes that the offsets up to this one have no record, so that the last record stays the one before it. */
-    synchronized void extendTo(long offset) {
+    /**
+     * Notes that the offsets up to this one have no record.
+     *
+     * @param generation 0 if the last record's generation holds for them too
+     */
+    synchronized void extendTo(long offset, long generation) {
+        if (generation > 0 && offset > endOffset) {
+            note(endOffset, offset, generation);
+        }
         endOffset = Math.max(endOffset, offset);
     }
 

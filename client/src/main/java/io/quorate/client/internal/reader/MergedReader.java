@@ -196,6 +196,13 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
     }
 
     @Override
+    public Map<Integer, Long> heldBackAt() {
+        Map<Integer, Long> offsets = new TreeMap<>();
+        readers.forEach((partition, reader) -> reader.heldBackAt().ifPresent(offset -> offsets.put(partition, offset)));
+        return offsets;
+    }
+
+    @Override
     public void close() {
         closed = true;
         stop();

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +35,8 @@ public final class PartitionFeed {
         /** The next {@link PartitionFeed#read} finds something. */
         void onNews();
 
-        /** A node has named the end of the log. */
-        default void onReport(long highWatermark) {}
+        /** A node has named the end of the log, which for a committed reader is the stable offset. */
+        default void onReport(long endOffset) {}
 
         /** A node has named the {@link ReadStart#sweptOffset} with which another read would go on. */
         default void onSwept(long sweptOffset) {}
@@ -71,6 +72,8 @@ public final class PartitionFeed {
     private long position;
     /** See {@link Item.Chunk}. */
     private long holesBelow;
+
+    private long holeGeneration;
     /** Memory that was freed since the pump was last told. Unpacking makes it negative. */
     private long freedBytes;
 
@@ -135,6 +138,7 @@ public final class PartitionFeed {
         if (item instanceof Item.Chunk chunk) {
             batches.addAll(chunk.batches());
             holesBelow = chunk.holesBelow();
+            holeGeneration = chunk.holeGeneration();
         } else if (item instanceof Item.Trouble trouble) {
             obstacle = Optional.of(new Obstacle.Failed(trouble.error()));
         } else if (item instanceof Item.End) {
@@ -239,6 +243,16 @@ public final class PartitionFeed {
     /** See {@link io.quorate.client.Reader#staleness}. Any thread. */
     public Optional<Duration> staleness() {
         return pump.staleness();
+    }
+
+    /** The generation with which a read goes on from {@link #position}, if aborted records come before it; else 0. */
+    public long holeGeneration() {
+        return position == holesBelow ? holeGeneration : 0;
+    }
+
+    /** Where an open transaction ends the log, as of the last response; empty if none does. Any thread. */
+    public OptionalLong stableOffset() {
+        return pump.stableOffset();
     }
 
     /** The records that are missing so far were replaced by ones below this offset. */

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -244,6 +245,12 @@ public final class PartitionReader implements Reader {
     @Override
     public Optional<Duration> staleness() {
         return feed.staleness();
+    }
+
+    @Override
+    public OptionalLong heldBackAt() {
+        OptionalLong stable = feed.stableOffset();
+        return position >= stable.orElse(Long.MAX_VALUE) ? stable : OptionalLong.empty();
     }
 
     @Override

@@ -37,8 +37,9 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         /**
          * @param bytes to be returned with {@link #consumed}
          * @param holesBelow the node has said that the batches have every record below this offset; else 0
+         * @param holeGeneration see {@link ReadResponse#getHoleGeneration}
          */
-        record Chunk(List<ReadBatch> batches, long bytes, long holesBelow) implements Item {}
+        record Chunk(List<ReadBatch> batches, long bytes, long holesBelow, long holeGeneration) implements Item {}
 
         /** The read is complete. */
         record End() implements Item {}
@@ -80,12 +81,18 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     private long lastSignNanos;
 
     private boolean served;
-    private long highWatermark;
+
+    /** The end of the log for this reader, as far as a node has named it. */
+    private long endOffset;
+
     private boolean paused;
     private boolean ended;
 
     /** From the last response; negative if it named none. */
     private volatile long stalenessMillis = -1;
+
+    /** From the last response. */
+    private volatile OptionalLong stableOffset;
 
     /** The highest {@code ReadResponse.floor} so far. */
     private final AtomicLong floor = new AtomicLong();
@@ -111,6 +118,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         this.nextOffset = start.offset();
         this.lastGeneration = start.lastGeneration();
         this.sweptOffset = start.sweptOffset();
+        this.stableOffset = start.stableOffset();
         this.offsetProven = start.proven();
         this.queue = queue;
         this.listener = listener;
@@ -153,6 +161,11 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     }
 
     /** Any thread. */
+    OptionalLong stableOffset() {
+        return stableOffset;
+    }
+
+    /** Any thread. */
     long floor() {
         return floor.get();
     }
@@ -188,6 +201,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
                 .setMaxRecords(remainingRecords)
                 .setFollow(follow)
                 .setAcceptsHoles(true)
+                .setCommitted(source.isCommitted())
                 .setMaxBatchVersion(BatchHeader.VERSION_2);
         source.fill(
                 cluster,
@@ -243,13 +257,11 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         // From now on, the position is an offset of this topic.
         route.bind(from.target().groupId());
         offsetProven = true;
-        highWatermark = Math.max(highWatermark, response.getHighWatermark());
+        stableOffset = response.hasStableOffset() ? OptionalLong.of(response.getStableOffset()) : OptionalLong.empty();
+        long namedEnd = stableOffset.orElse(response.getHighWatermark());
+        endOffset = Math.max(endOffset, namedEnd);
         cluster.session()
-                .saw(
-                        from.target().groupId(),
-                        response.getLowWatermark(),
-                        response.getHighWatermark(),
-                        response.getLastGeneration());
+                .saw(from.target().groupId(), response.getLowWatermark(), namedEnd, response.getLastGeneration());
         stalenessMillis = response.hasStalenessMs() ? response.getStalenessMs() : stalenessOfLevel();
         floor.accumulateAndGet(response.getFloor(), Math::max);
         onSignOfLife();
@@ -274,17 +286,19 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         }
         boolean hasMoved = end > nextOffset;
         nextOffset = end;
-        if (!batches.isEmpty()) {
+        if (response.hasHoleGeneration()) {
+            lastGeneration = response.getHoleGeneration();
+        } else if (!batches.isEmpty()) {
             lastGeneration = batches.get(batches.size() - 1).getGeneration();
         } else if (lastGeneration == 0 && nextOffset == response.getHighWatermark()) {
             lastGeneration = response.getLastGeneration();
         }
         remainingRecords = Math.max(0, remainingRecords - records);
-        prefetch.received(bytes, response.getHighWatermark() > nextOffset);
+        prefetch.received(bytes, namedEnd > nextOffset);
         watchNode();
         if (!batches.isEmpty() || hasMoved) {
-            cluster.metrics().onRead(topic, partition, (int) records, bytes, Math.max(0, highWatermark - nextOffset));
-            put(new Item.Chunk(batches, bytes, holesBelow));
+            cluster.metrics().onRead(topic, partition, (int) records, bytes, Math.max(0, endOffset - nextOffset));
+            put(new Item.Chunk(batches, bytes, holesBelow, response.getHoleGeneration()));
         }
     }
 
@@ -292,13 +306,13 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     public void onSignOfLife() {
         lastSignNanos = cluster.loop().nanoTime();
         watch.sign();
-        listener.onReport(highWatermark);
+        listener.onReport(endOffset);
     }
 
     /** Older releases name no staleness, but their linearizable answers have none. */
     private long stalenessOfLevel() {
         boolean linearizable =
-                source.consistency() == ReadConsistency.LEADER || source.consistency() == ReadConsistency.ANY_REPLICA;
+                source.consistency().needsLeader() || source.consistency() == ReadConsistency.ANY_REPLICA;
         return linearizable && !follow ? 0 : -1;
     }
 

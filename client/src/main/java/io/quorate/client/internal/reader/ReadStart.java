@@ -17,15 +17,22 @@ import java.util.concurrent.CompletableFuture;
  * @param groupId of the partition that has named the offset; 0: none has
  * @param lastGeneration of the record before the offset; 0: unknown
  * @param sweptOffset the application holds no value that a tombstone below it deletes; empty if it holds no records
+ * @param stableOffset where an open transaction has ended the log when the offset was named; empty if none is known
  */
-public record ReadStart(long offset, boolean proven, long groupId, long lastGeneration, OptionalLong sweptOffset) {
+public record ReadStart(
+        long offset,
+        boolean proven,
+        long groupId,
+        long lastGeneration,
+        OptionalLong sweptOffset,
+        OptionalLong stableOffset) {
     public ReadStart(long offset, boolean proven, long groupId) {
-        this(offset, proven, groupId, 0, OptionalLong.empty());
+        this(offset, proven, groupId, 0, OptionalLong.empty(), OptionalLong.empty());
     }
 
     /** The start of a reader that goes on after a record of this generation. */
     public ReadStart after(long generation) {
-        return new ReadStart(offset, proven, groupId, generation, OptionalLong.of(0));
+        return new ReadStart(offset, proven, groupId, generation, OptionalLong.of(0), stableOffset);
     }
 
     /** An offset that the caller has chosen. It holds for any topic of the given name. */
@@ -47,14 +54,17 @@ public record ReadStart(long offset, boolean proven, long groupId, long lastGene
         return PartitionOffsets.tail(cluster, topic, partition, source).thenApply(tail -> {
             long offset = position instanceof Position.Earliest
                     ? tail.response().getLowWatermark()
-                    : tail.response().getHighWatermark();
+                    : PartitionOffsets.endOf(tail.response());
             boolean isAtEnd = offset == tail.response().getHighWatermark();
             return new ReadStart(
                     offset,
                     true,
                     tail.groupId(),
                     isAtEnd ? tail.response().getLastGeneration() : 0,
-                    OptionalLong.empty());
+                    OptionalLong.empty(),
+                    tail.response().hasStableOffset()
+                            ? OptionalLong.of(tail.response().getStableOffset())
+                            : OptionalLong.empty());
         });
     }
 }

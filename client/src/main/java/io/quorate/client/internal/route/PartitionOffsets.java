@@ -26,7 +26,8 @@ public final class PartitionOffsets {
             GetTailRequest.Builder request = GetTailRequest.newBuilder()
                     .setTopic(topic)
                     .setPartition(partition)
-                    .setGroupId(groupId);
+                    .setGroupId(groupId)
+                    .setCommitted(level.isCommitted());
             level.fill(cluster, groupId, request::setConsistency, request::setSessionToken, request::setMaxStalenessMs);
             return request.build();
         };
@@ -34,8 +35,13 @@ public final class PartitionOffsets {
                 .thenApply(noted(
                         cluster,
                         GetTailResponse::getLowWatermark,
-                        GetTailResponse::getHighWatermark,
+                        PartitionOffsets::endOf,
                         GetTailResponse::getLastGeneration));
+    }
+
+    /** The offset at which the log ends for the reader that has asked. */
+    public static long endOf(GetTailResponse tail) {
+        return tail.hasStableOffset() ? tail.getStableOffset() : tail.getHighWatermark();
     }
 
     /** The first kept record that was appended at this time or later. */
@@ -46,7 +52,8 @@ public final class PartitionOffsets {
                     .setTopic(topic)
                     .setPartition(partition)
                     .setGroupId(groupId)
-                    .setAppendTimeMs(appendTimeMillis);
+                    .setAppendTimeMs(appendTimeMillis)
+                    .setCommitted(level.isCommitted());
             level.fill(cluster, groupId, request::setConsistency, request::setSessionToken, request::setMaxStalenessMs);
             return request.build();
         };
@@ -54,7 +61,7 @@ public final class PartitionOffsets {
                 .thenApply(noted(
                         cluster,
                         FindOffsetResponse::getLowWatermark,
-                        FindOffsetResponse::getHighWatermark,
+                        found -> found.hasStableOffset() ? found.getStableOffset() : found.getHighWatermark(),
                         FindOffsetResponse::getLastGeneration));
     }
 

@@ -19,7 +19,9 @@ import java.util.function.LongSupplier;
 /** Which replica serves a read, and how current its answers are. */
 public record ReadSource(
         ReadConsistency consistency, OptionalInt preferredNode, long maxStalenessMillis, String sessionToken) {
-    public static final ReadSource LEADER = new ReadSource(ReadConsistency.LEADER, OptionalInt.empty(), 0, "");
+    /** For requests about the whole log, whatever transactions are open. */
+    public static final ReadSource LEADER =
+            new ReadSource(ReadConsistency.READ_UNCOMMITTED, OptionalInt.empty(), 0, "");
 
     /**
      * Nodes send a sign of life every two seconds. A node that is silent for longer than this may have a successor, or
@@ -55,6 +57,11 @@ public record ReadSource(
                 SessionToken.parse(sessionToken).highestGroupId());
     }
 
+    /** Whether the log ends at the stable offset. An older node ignores that, and has no transactions. */
+    public boolean isCommitted() {
+        return consistency != ReadConsistency.READ_UNCOMMITTED;
+    }
+
     public boolean keepsSession() {
         return consistency == ReadConsistency.SESSION || consistency == ReadConsistency.BOUNDED;
     }
@@ -73,7 +80,7 @@ public record ReadSource(
 
     private Consistency onTheWire() {
         return switch (consistency) {
-            case LEADER -> Consistency.CONSISTENCY_LEADER;
+            case LEADER, READ_UNCOMMITTED -> Consistency.CONSISTENCY_LEADER;
             case ANY_REPLICA -> Consistency.CONSISTENCY_LINEARIZABLE_ANY_REPLICA;
             case LOCAL -> Consistency.CONSISTENCY_LOCAL;
             case SESSION -> Consistency.CONSISTENCY_SESSION;
@@ -82,7 +89,7 @@ public record ReadSource(
     }
 
     public PartitionRoute route(Cluster cluster, String topic, int partition, PartitionRoute.Owner owner) {
-        return consistency == ReadConsistency.LEADER
+        return consistency.needsLeader()
                 ? new LeaderRoute(cluster, topic, partition, owner)
                 : new ReplicaRoute(cluster, topic, partition, preferredNode, owner);
     }
@@ -92,7 +99,7 @@ public record ReadSource(
      * @param nextOffset the offset that the node is to send next
      */
     public ReadWatch watch(Cluster cluster, String topic, int partition, LoopTasks tasks, LongSupplier nextOffset) {
-        return consistency == ReadConsistency.LEADER
+        return consistency.needsLeader()
                 ? new LeaderWatch(cluster, topic, partition, tasks, SILENCE, SILENCE)
                 : new ReplicaWatch(cluster, topic, partition, tasks, SILENCE, nextOffset);
     }

@@ -129,7 +129,7 @@ final class ReplicaWatch implements ReadWatch {
         private final long startedNanos = loop.nanoTime();
         private int open;
         private boolean unreachable;
-        /** The high-water mark of the watched node; the highest number if it has not answered. */
+        /** The stable offset of the watched node; the highest number if it has not answered. */
         private long ownTail = Long.MAX_VALUE;
 
         private long furthestTail;
@@ -151,6 +151,7 @@ final class ReplicaWatch implements ReadWatch {
                     .setPartition(partition)
                     .setGroupId(target.groupId())
                     .setConsistency(Consistency.CONSISTENCY_LOCAL)
+                    .setCommitted(true)
                     .build();
             node.unary(
                     tasks,
@@ -161,9 +162,9 @@ final class ReplicaWatch implements ReadWatch {
                         @Override
                         public void onAnswer(GetTailResponse response) {
                             if (node == target.node()) {
-                                ownTail = response.getHighWatermark();
+                                ownTail = PartitionOffsets.endOf(response);
                             }
-                            furthestTail = Math.max(furthestTail, response.getHighWatermark());
+                            furthestTail = Math.max(furthestTail, PartitionOffsets.endOf(response));
                             answered();
                         }
 

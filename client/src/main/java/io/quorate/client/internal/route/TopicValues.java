@@ -28,7 +28,8 @@ public final class TopicValues implements Values {
             int partition,
             long nextOffset,
             List<Integer> earlierPartitions,
-            Optional<Duration> staleness)
+            Optional<Duration> staleness,
+            boolean isHeldBack)
             implements Latest {}
 
     private final Cluster cluster;
@@ -90,7 +91,7 @@ public final class TopicValues implements Values {
                 .thenApply(PartitionOffsets.noted(
                         cluster,
                         GetValueResponse::getLowWatermark,
-                        GetValueResponse::getHighWatermark,
+                        found -> found.hasStableOffset() ? found.getStableOffset() : found.getHighWatermark(),
                         GetValueResponse::getLastGeneration))
                 .thenApply(answer -> take(answer.response()));
     }
@@ -115,7 +116,8 @@ public final class TopicValues implements Values {
                 List.copyOf(response.getEarlierPartitionsList()),
                 response.hasStalenessMs()
                         ? Optional.of(Duration.ofMillis(response.getStalenessMs()))
-                        : Optional.empty());
+                        : Optional.empty(),
+                response.hasStableOffset());
     }
 
     private static ReceivedRecord recordOf(int partition, ReadRecord record) {

@@ -36,9 +36,10 @@ final class OpenApi {
                     + " A partition forgets old keys. With `triedSinceOffset`, its high-water mark before the first attempt, it"
                     + " refuses a retry that is too late, instead of storing it again.";
     private static final String LINES =
-            "One record per line, as many as the header Quorate-Record-Count says; a compacted topic has"
-                    + " Quorate-Swept-Offset instead, to pass on as `sweptOffset`. Quorate-Low-Watermark,"
-                    + " Quorate-High-Watermark and Quorate-Group-Id describe the partition. After a failure the last line is"
+            "One record per line, as many as the header Quorate-Record-Count says; a partition with compacted or"
+                    + " aborted records has Quorate-Swept-Offset instead, to pass on as `sweptOffset`. Quorate-Low-Watermark,"
+                    + " Quorate-High-Watermark and Quorate-Group-Id describe the partition. Quorate-Stable-Offset says where an"
+                    + " open transaction ends the read. After a failure the last line is"
                     + " a Refusal, and the connection is cut. Go on with `groupId`, and the `offset` after the last whole record.";
     private static final String EVENTS =
             "Each event without a name has a ReadRecord. `watermarks` comes first, and every two seconds without records:"

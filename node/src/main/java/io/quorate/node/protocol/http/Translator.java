@@ -133,6 +133,11 @@ final class Translator {
 
     private void call(Exchange exchange, Route route, Message.Builder message) {
         route.sessionToken().ifPresent(field -> addSessionHeader(exchange, field, message));
+        // gRPC has the other default, because its released clients cannot pass holes.
+        FieldDescriptor committed = message.getDescriptorForType().findFieldByName("committed");
+        if (committed != null && !message.hasField(committed)) {
+            message.setField(committed, true);
+        }
         Message request = message.build();
         if (request instanceof ReadTopicRequest read) {
             stream(exchange, TopicStream.of(backend, exchange, read));

@@ -288,7 +288,12 @@ final class PartitionAppends {
     }
 
     private void refuseAsConflict(AppendQueue.Sender sender, AppendListener listener, long expected, long actual) {
-        Refusal conflict = PartitionRefusals.offsetConflict(name, expected, actual);
+        long stable = partition.log().stableOffset();
+        Refusal conflict = PartitionRefusals.offsetConflict(
+                name,
+                expected,
+                actual,
+                stable < partition.log().endOffset() ? OptionalLong.of(stable) : OptionalLong.empty());
         replica.awaitLinearizable(queue.addConflict(sender, listener, conflict, PartitionRefusals.readOvertaken(name)));
     }
 

@@ -18,6 +18,7 @@ import io.quorate.wire.BatchHeader;
 import io.quorate.wire.CodecUnavailableException;
 import io.quorate.wire.InvalidBatchException;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
 /** Creates the refusals of partitions, with the metadata that docs/reference/errors.md promises. */
@@ -296,12 +297,17 @@ public final class PartitionRefusals {
                         + " start at sequence 0, or finish the upgrade (see quorate cluster status)");
     }
 
-    static Refusal offsetConflict(GroupName group, long expected, long actual) {
+    /** @param stableOffset where committed readers end, if a transaction is open */
+    static Refusal offsetConflict(GroupName group, long expected, long actual, OptionalLong stableOffset) {
+        String cure = stableOffset.isPresent()
+                ? "a transaction is open from offset " + stableOffset.getAsLong()
+                        + ", and hides the records from there on; read on when it has ended, and decide again"
+                : "read up to there and decide again";
         return Refusal.of(
                         Reason.OFFSET_CONFLICT,
                         "the next offset of " + group.label() + " is " + actual + ", not the expected "
                                 + Long.toUnsignedString(expected)
-                                + "; nothing was appended; read up to there and decide again")
+                                + "; nothing was appended; " + cure)
                 .with("next_offset", actual);
     }
 

@@ -96,17 +96,19 @@ final class LocalLeaders {
     }
 
     private void find(Place place, ReadConsistency consistency, Consumer<Result<FoundOffset>> answer) {
+        // A group that is moved beyond the stable offset would get only a part of an open transaction.
+        Freshness freshness = Freshness.of(consistency).withCommitted(true);
         partitionReplica(place.partition())
                 .orRefuse(
                         answer,
                         found -> found.run(partition -> {
                             if (place.timeMillis() == Place.END) {
                                 partition.tail(
-                                        Freshness.of(consistency),
+                                        freshness,
                                         tail -> answer.accept(
-                                                tail.map(marks -> new FoundOffset(marks.highWatermark(), marks))));
+                                                tail.map(marks -> new FoundOffset(marks.stableOffset(), marks))));
                             } else {
-                                partition.findOffset(place.timeMillis(), Freshness.of(consistency), answer);
+                                partition.findOffset(place.timeMillis(), freshness, answer);
                             }
                         }));
     }

@@ -9,11 +9,16 @@ import io.quorate.node.protocol.http.exchange.Problem;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.node.protocol.rpc.TopicCursor;
 import io.quorate.node.protocol.rpc.TopicRecords;
+import io.quorate.v1.Consistency;
 import io.quorate.v1.FindOffsetRequest;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.PartitionCoverage;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
 import io.quorate.v1.ReadTopicRequest;
+import io.quorate.v1.SearchRequest;
+import io.quorate.v1.SearchResponse;
+import io.quorate.v1.SearchServiceGrpc;
 import io.quorate.v1.Topic;
 import io.quorate.wire.session.SessionToken;
 import java.util.ArrayList;
@@ -49,6 +54,11 @@ final class ReadPlan {
         long lowWatermark;
         long highWatermark;
 
+        /** Where the log ends for this reader: at the high-water mark, unless an open transaction holds it back. */
+        long stableOffset;
+
+        private boolean mayHaveHoles;
+
         /** The generation of the record before the high-water mark; 0 if unknown. */
         long highGeneration;
 
@@ -78,31 +88,88 @@ final class ReadPlan {
 
     private final ReadTopicRequest request;
     private final long groupId;
+    private boolean isCompacted;
     private Optional<SessionToken> session = Optional.empty();
 
     /** The worst of all partitions; empty if one of them can prove no bound. */
     private OptionalLong stalenessMillis = OptionalLong.of(0);
 
-    private boolean mayHaveHoles;
     private Optional<Problem> refusal = Optional.empty();
 
     ReadPlan(ReadTopicRequest request, Topic topic) throws InvalidRequestException {
         int count = topic.getPartitionsCount();
         this.request = request;
         this.groupId = topic.getPartitions(0).getGroupId();
+        this.isCompacted = topic.getSettingsList().stream()
+                .anyMatch(setting -> setting.getKey().equals("compaction")
+                        && setting.getValue().equals("on"));
         this.cursor = TopicCursor.parse(request.getCursor(), topic.getName(), groupId, count);
         TopicRecords.partitions(request.getPartitionsList(), topic.getName(), count)
                 .forEach(partition -> ranges.add(new Range(topic, partition)));
     }
 
-    void locate(TopicCalls topicCalls, Runnable then, Consumer<Problem> onRefused) {
+    /** @param promisesEnd whether {@link #promiseEndCursor} will be called */
+    void locate(TopicCalls topicCalls, boolean promisesEnd, Runnable then, Consumer<Problem> onRefused) {
         topicCalls.forEach(ranges, this::locate, () -> refusal.or(this::whyChanged)
                 .or(this::whyOutOfRange)
                 .or(this::whyDeletesMissed)
                 .ifPresentOrElse(onRefused, () -> {
-                    shareMaxRecords();
-                    then.run();
+                    Runnable share = () -> refusal.ifPresentOrElse(onRefused, () -> {
+                        shareMaxRecords();
+                        then.run();
+                    });
+                    if (promisesEnd && request.getMaxRecords() > 0 && mayHaveHoles()) {
+                        refusal = whyNoPage();
+                        topicCalls.forEach(ranges, this::passAborted, share);
+                    } else {
+                        share.run();
+                    }
                 }));
+    }
+
+    /** Moves the start to the next record. A promised cursor counts offsets, and an empty page looks like the end. */
+    private void passAborted(Range range, NodeCalls calls, Runnable done) {
+        if (refusal.isPresent() || !range.mayHaveHoles || range.isRead()) {
+            done.run();
+            return;
+        }
+        SearchRequest first = SearchRequest.newBuilder()
+                .setTopic(request.getTopic())
+                .addPartitions(range.partition)
+                .setOffset(range.nextOffset)
+                .setLimit(1)
+                .setMaxValueBytes(0)
+                .setCommitted(request.getCommitted())
+                .setConsistency(isLinearizable() ? request.getConsistency() : Consistency.CONSISTENCY_LOCAL)
+                .build();
+        Consumer<SearchResponse> onFound = found -> {
+            PartitionCoverage covered = found.getPartitions(0);
+            // The read itself must report records that are trimmed or cannot be decoded.
+            boolean hasPassed = covered.getFromOffset() == range.nextOffset
+                    && covered.getUntilOffset() > range.nextOffset
+                    && covered.getUndecodableRecords() == 0;
+            if (hasPassed && found.getRecordsCount() == 0) {
+                startAt(
+                        range,
+                        Math.min(covered.getUntilOffset(), range.endOffset),
+                        () -> passAborted(range, calls, done));
+            } else {
+                startAt(
+                        range,
+                        hasPassed ? Math.min(found.getRecords(0).getOffset(), range.endOffset) : range.nextOffset,
+                        done);
+            }
+        };
+        calls.ask(SearchServiceGrpc.getSearchMethod(), first, onFound, problem -> refuse(range, problem, done));
+    }
+
+    private void refuse(Range range, Problem problem, Runnable done) {
+        refusal = Optional.of(problem.with("partition", range.partition));
+        done.run();
+    }
+
+    private boolean mayHaveHoles() {
+        return ranges.stream().anyMatch(range -> range.mayHaveHoles);
     }
 
     private void locate(Range range, NodeCalls calls, Runnable done) {
@@ -113,6 +180,7 @@ final class ReadPlan {
         // Unlike GetTail, a read of nothing needs the right to read. So its lack is refused before the response begins.
         ReadRequest.Builder tail = ReadRequest.newBuilder()
                 .setLatest(true)
+                .setCommitted(request.getCommitted())
                 .setTopic(request.getTopic())
                 .setPartition(range.partition)
                 .setGroupId(range.groupId)
@@ -123,10 +191,7 @@ final class ReadPlan {
         if (request.hasMaxStalenessMs()) {
             tail.setMaxStalenessMs(request.getMaxStalenessMs());
         }
-        Consumer<Problem> onRefused = problem -> {
-            refusal = Optional.of(problem.with("partition", range.partition));
-            done.run();
-        };
+        Consumer<Problem> onRefused = problem -> refuse(range, problem, done);
         Consumer<ReadResponse> onTail = marks -> {
             note(range, marks);
             OptionalLong known = cursor.position(range.partition);
@@ -139,12 +204,12 @@ final class ReadPlan {
                         .setLastGeneration(generation);
                 checkHistory(range, calls, tail.build(), done, onRefused);
             } else if (known.isPresent() || !request.hasAppendTimeMs()) {
-                startAt(range, known.orElse(request.getLatest() ? range.highWatermark : range.lowWatermark), done);
+                startAt(range, known.orElse(request.getLatest() ? range.stableOffset : range.lowWatermark), done);
             } else {
                 calls.ask(
                         LogServiceGrpc.getFindOffsetMethod(),
                         timeIn(tail, marks),
-                        found -> startAt(range, Math.min(found.getOffset(), range.highWatermark), done),
+                        found -> startAt(range, Math.min(found.getOffset(), range.stableOffset), done),
                         onRefused);
             }
         };
@@ -176,6 +241,7 @@ final class ReadPlan {
                 .setPartition(tail.getPartition())
                 .setGroupId(tail.getGroupId())
                 .setAppendTimeMs(request.getAppendTimeMs())
+                .setCommitted(request.getCommitted())
                 .setConsistency(tail.getConsistency());
         if (marks.hasSessionToken()) {
             find.setSessionToken(marks.getSessionToken());
@@ -190,13 +256,14 @@ final class ReadPlan {
         range.lowWatermark = marks.getLowWatermark();
         range.highWatermark = marks.getHighWatermark();
         range.highGeneration = marks.getLastGeneration();
-        range.endOffset = marks.getHighWatermark();
+        range.stableOffset = ResumingRead.endOf(marks);
         range.horizon = marks.getHorizon();
         range.sweptOffset = marks.getSweptOffset();
         if (cursor.position(range.partition).orElse(0) == 0) {
             cursor.setSweptOffset(range.partition, range.sweptOffset);
         }
-        mayHaveHoles |= marks.getMayHaveHoles();
+        range.mayHaveHoles = marks.getMayHaveHoles();
+        isCompacted |= marks.getFloor() > 0;
         if (marks.hasSessionToken()) {
             session =
                     Optional.of(session.orElse(SessionToken.EMPTY).merge(SessionToken.parse(marks.getSessionToken())));
@@ -208,6 +275,7 @@ final class ReadPlan {
 
     private void startAt(Range range, long offset, Runnable done) {
         range.nextOffset = offset;
+        range.endOffset = Math.max(offset, range.stableOffset);
         long known = cursor.lastGeneration(range.partition);
         range.lastGeneration = known == 0 && offset == range.highWatermark ? range.highGeneration : known;
         cursor.set(range.partition, offset, range.lastGeneration);
@@ -314,7 +382,10 @@ final class ReadPlan {
     /** Moves the cursor past the holes below an offset. The client has got all records below it. */
     void pass(Range range, long offset) {
         if (offset > cursor.position(range.partition).orElseThrow()) {
-            cursor.set(range.partition, offset, cursor.lastGeneration(range.partition));
+            cursor.set(
+                    range.partition,
+                    offset,
+                    offset == range.nextOffset ? range.lastGeneration : cursor.lastGeneration(range.partition));
         }
     }
 
@@ -334,9 +405,9 @@ final class ReadPlan {
         return end.toText();
     }
 
-    /** A promised cursor counts offsets, so a page in a hole would be empty, and look like the end. */
-    Optional<Problem> whyNoPromise() {
-        return mayHaveHoles && request.getMaxRecords() > 0
+    /** Compaction may empty a page after its cursor was promised. */
+    private Optional<Problem> whyNoPage() {
+        return isCompacted
                 ? Optional.of(Problem.of(Refusal.of(
                                 Reason.INVALID_ARGUMENT,
                                 "maxRecords: a compacted topic has no pages of lines; ask with Accept: application/json,"
@@ -350,15 +421,14 @@ final class ReadPlan {
         long offsets = ranges.stream()
                 .mapToLong(range -> range.endOffset - range.nextOffset)
                 .sum();
-        return mayHaveHoles ? OptionalLong.empty() : OptionalLong.of(offsets);
+        return mayHaveHoles() ? OptionalLong.empty() : OptionalLong.of(offsets);
     }
 
     /** The records after the cursor, as far as they are known. A hole counts until the cursor has passed it. */
     long recordsAfterCursor() {
         return ranges.stream()
                 .mapToLong(range -> Math.max(
-                        0,
-                        range.highWatermark - cursor.position(range.partition).orElseThrow()))
+                        0, range.stableOffset - cursor.position(range.partition).orElseThrow()))
                 .sum();
     }
 
@@ -372,7 +442,7 @@ final class ReadPlan {
             TreeMap<Long, SessionToken.Seen> seen = new TreeMap<>();
             ranges.forEach(range -> seen.put(
                     range.groupId,
-                    new SessionToken.Seen(range.lowWatermark, range.highWatermark, range.highGeneration)));
+                    new SessionToken.Seen(range.lowWatermark, range.stableOffset, range.highGeneration)));
             return token.merge(new SessionToken(token.cluster(), 0, seen)).text();
         });
     }

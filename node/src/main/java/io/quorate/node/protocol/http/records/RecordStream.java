@@ -152,6 +152,9 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
             begin().put("Quorate-Group-Id", request.getGroupId())
                     .put("Quorate-Low-Watermark", response.getLowWatermark())
                     .put("Quorate-High-Watermark", response.getHighWatermark());
+            if (response.hasStableOffset()) {
+                begin().put("Quorate-Stable-Offset", response.getStableOffset());
+            }
             if (response.hasSessionToken()) {
                 begin().put(SESSION_TOKEN, response.getSessionToken());
             }
@@ -185,6 +188,9 @@ public final class RecordStream extends StreamedResponse implements ResumingRead
                 Long.toString(response.getLowWatermark()),
                 "highWatermark",
                 Long.toString(response.getHighWatermark()));
+        if (response.hasStableOffset()) {
+            marks.put("stableOffset", Long.toString(response.getStableOffset()));
+        }
         if (response.hasSessionToken()) {
             marks.put("sessionToken", response.getSessionToken());
         }

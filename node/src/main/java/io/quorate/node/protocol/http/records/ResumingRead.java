@@ -114,11 +114,19 @@ final class ResumingRead {
 
     /** Returns the generation of the record before the response's next offset; 0 if unknown. */
     static long generationAfter(ReadResponse response, long before) {
+        if (response.hasHoleGeneration()) {
+            return response.getHoleGeneration();
+        }
         if (response.getRecordsCount() > 0) {
             return response.getRecords(response.getRecordsCount() - 1).getGeneration();
         }
         boolean isAtEnd = response.getNextOffset() == response.getHighWatermark();
         return before == 0 && isAtEnd ? response.getLastGeneration() : before;
+    }
+
+    /** The offset at which the log ends for this reader. */
+    static long endOf(ReadResponse response) {
+        return response.hasStableOffset() ? response.getStableOffset() : response.getHighWatermark();
     }
 
     private void advancePast(ReadResponse response) {
@@ -132,9 +140,9 @@ final class ResumingRead {
             rest.setMaxRecords(rest.getMaxRecords() - response.getRecordsCount());
             complete = rest.getMaxRecords() == 0;
         }
-        // A read that does not follow ends at the first high-water mark that it sees, however often it resumes.
-        if (!rest.getFollow() && !endFixed && !endsBy(response.getHighWatermark())) {
-            rest.setUntilOffset(response.getHighWatermark());
+        // A read that does not follow ends at the first end of the log that it sees, however often it resumes.
+        if (!rest.getFollow() && !endFixed && !endsBy(endOf(response))) {
+            rest.setUntilOffset(endOf(response));
         }
         endFixed = !rest.getFollow();
         // Keys that were written again beyond that end may have lost their records before it.

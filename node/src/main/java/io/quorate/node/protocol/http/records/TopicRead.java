@@ -121,6 +121,7 @@ final class TopicRead {
                 .setLastGeneration(range.lastGeneration)
                 .setSweptOffset(plan.cursor.sweptOffset(range.partition))
                 .setPlain(true)
+                .setCommitted(request.getCommitted())
                 // The plan has fulfilled the session's token. From there on, offsets keep the read from going back.
                 .setConsistency(request.getConsistency());
         return request.hasMaxStalenessMs() ? read.setMaxStalenessMs(request.getMaxStalenessMs()) : read;
@@ -133,11 +134,15 @@ final class TopicRead {
             records.add(TopicRecords.of(range.partition, record, maxValueBytes));
             range.lastGeneration = record.getGeneration();
         });
+        if (response.hasHoleGeneration()) {
+            range.lastGeneration = response.getHoleGeneration();
+        }
         range.nextOffset = Math.max(range.nextOffset, response.getNextOffset());
         plan.cursor.setSweptOffset(range.partition, response.getSweptOffset());
         range.remainingRecords -= response.getRecordsCount();
         if (request.getFollow()) {
             range.lowWatermark = Math.max(range.lowWatermark, response.getLowWatermark());
+            range.stableOffset = Math.max(range.stableOffset, ResumingRead.endOf(response));
             if (response.getHighWatermark() > range.highWatermark) {
                 range.highWatermark = response.getHighWatermark();
                 range.highGeneration = response.getLastGeneration();
@@ -182,7 +187,7 @@ final class TopicRead {
         public void onResponse(ReadResponse response) {
             List<TopicRecord> records = new ArrayList<>();
             Range range = waiting.element();
-            if (!request.getFollow() && response.getFloor() > range.highWatermark) {
+            if (!request.getFollow() && response.getFloor() > range.stableOffset) {
                 // Keys that were written again beyond the read's end may be missing, and its cursor cannot move any
                 // more.
                 onRefused(Problem.unavailable(

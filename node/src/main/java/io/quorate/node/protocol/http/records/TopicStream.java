@@ -20,7 +20,6 @@ import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Queue;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
@@ -97,7 +96,7 @@ public final class TopicStream extends StreamedResponse implements TopicRead.Sin
     private void locate(TopicCalls calls, Topic topic) {
         try {
             plan = new ReadPlan(request, topic);
-            plan.locate(calls, this::open, this::onRefused);
+            plan.locate(calls, !events && !document, this::open, this::onRefused);
         } catch (InvalidRequestException invalid) {
             onRefused(Problem.of(invalid.refusal()));
         }
@@ -109,11 +108,6 @@ public final class TopicStream extends StreamedResponse implements TopicRead.Sin
 
     private void open() {
         if (isOver()) {
-            return;
-        }
-        Optional<Problem> refusal = events || document ? Optional.empty() : plan().whyNoPromise();
-        if (refusal.isPresent()) {
-            onRefused(refusal.get());
             return;
         }
         HttpFields.Mutable headers = begin();

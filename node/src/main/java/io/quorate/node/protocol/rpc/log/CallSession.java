@@ -43,12 +43,12 @@ record CallSession(String clusterId, SessionToken token, boolean wanted) {
         return of(context, present || consistency == Consistency.CONSISTENCY_SESSION, text);
     }
 
-    /** Gives a response its token, if the client wants one. */
-    void extend(Marks marks, Consumer<String> response) {
+    /** Gives a response its token, if the client wants one. A committed reader has seen nothing beyond the stable offset. */
+    void extend(Marks marks, boolean committed, Consumer<String> response) {
         if (wanted) {
             extend(
                     marks.groupId(),
-                    new Seen(marks.lowWatermark(), marks.highWatermark(), marks.lastGeneration()),
+                    new Seen(marks.lowWatermark(), marks.endOffset(committed), marks.lastGeneration()),
                     response);
         }
     }

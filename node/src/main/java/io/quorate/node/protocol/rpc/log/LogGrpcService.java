@@ -110,25 +110,26 @@ public final class LogGrpcService implements BindableService {
                 .toByteString();
     }
 
-    private static GetTailResponse tailOf(Marks marks, CallSession session, int maxBatchVersion) {
+    private static GetTailResponse tailOf(Marks marks, boolean committed, CallSession session, int maxBatchVersion) {
         GetTailResponse.Builder response = GetTailResponse.newBuilder()
                 .setLowWatermark(marks.lowWatermark())
                 .setHighWatermark(marks.highWatermark())
                 .setGeneration(marks.generation())
                 .setLeaderId(marks.leaderId())
                 .setMaxBatchVersion(maxBatchVersion);
-        if (marks.mayHaveHoles()) {
+        if (ReadRequests.mayHaveHoles(marks, committed)) {
             response.setMayHaveHoles(true);
         }
         if (marks.lastGeneration() > 0) {
             response.setLastGeneration(marks.lastGeneration());
         }
-        session.extend(marks, response::setSessionToken);
+        ReadRequests.stableOffset(marks, committed).ifPresent(response::setStableOffset);
+        session.extend(marks, committed, response::setSessionToken);
         marks.stalenessMillis().ifPresent(response::setStalenessMs);
         return response.build();
     }
 
-    private static FindOffsetResponse offsetOf(FoundOffset found, CallSession session) {
+    private static FindOffsetResponse offsetOf(FoundOffset found, boolean committed, CallSession session) {
         Marks marks = found.marks();
         FindOffsetResponse.Builder response = FindOffsetResponse.newBuilder()
                 .setOffset(found.offset())
@@ -138,7 +139,8 @@ public final class LogGrpcService implements BindableService {
         if (marks.lastGeneration() > 0) {
             response.setLastGeneration(marks.lastGeneration());
         }
-        session.extend(marks, response::setSessionToken);
+        ReadRequests.stableOffset(marks, committed).ifPresent(response::setStableOffset);
+        session.extend(marks, committed, response::setSessionToken);
         marks.stalenessMillis().ifPresent(response::setStalenessMs);
         return response.build();
     }
@@ -148,7 +150,7 @@ public final class LogGrpcService implements BindableService {
                 .setLowWatermark(marks.lowWatermark())
                 .setHighWatermark(marks.highWatermark())
                 .setGeneration(marks.generation());
-        session.extend(marks, response::setSessionToken);
+        session.extend(marks, false, response::setSessionToken);
         return response.build();
     }
 
@@ -197,7 +199,11 @@ public final class LogGrpcService implements BindableService {
                 CallSession session = CallSession.ofRead(
                         context, request.getConsistency(), request.hasSessionToken(), request.getSessionToken());
                 Freshness freshness = ReadRequests.freshness(
-                        request.getConsistency(), session, request.hasMaxStalenessMs(), request.getMaxStalenessMs());
+                        request.getConsistency(),
+                        session,
+                        request.hasMaxStalenessMs(),
+                        request.getMaxStalenessMs(),
+                        request.getCommitted());
                 whenKnown(
                         partition,
                         session,
@@ -206,7 +212,10 @@ public final class LogGrpcService implements BindableService {
                                 partition,
                                 freshness,
                                 tail -> Answers.send(
-                                        client, tail, marks -> tailOf(marks, session, node.maxBatchVersion()))));
+                                        client,
+                                        tail,
+                                        marks -> tailOf(
+                                                marks, freshness.committed(), session, node.maxBatchVersion()))));
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));
             }
@@ -221,7 +230,11 @@ public final class LogGrpcService implements BindableService {
                 CallSession session = CallSession.ofRead(
                         context, request.getConsistency(), request.hasSessionToken(), request.getSessionToken());
                 Freshness freshness = ReadRequests.freshness(
-                        request.getConsistency(), session, request.hasMaxStalenessMs(), request.getMaxStalenessMs());
+                        request.getConsistency(),
+                        session,
+                        request.hasMaxStalenessMs(),
+                        request.getMaxStalenessMs(),
+                        request.getCommitted());
                 whenKnown(
                         partition,
                         session,
@@ -230,7 +243,8 @@ public final class LogGrpcService implements BindableService {
                                 partition,
                                 appendTimeMillis,
                                 freshness,
-                                result -> Answers.send(client, result, found -> offsetOf(found, session))));
+                                result -> Answers.send(
+                                        client, result, found -> offsetOf(found, freshness.committed(), session))));
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));
             }

@@ -96,13 +96,13 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
         grant.node()
                 .tail(
                         partition,
-                        query.consistency(),
+                        query.freshness(query.consistency()),
                         tail -> tail.ifOkOrElse(marks -> locate(marks, cursor), this::onRefused));
     }
 
     private void locate(Marks marks, OptionalLong cursor) {
         SearchRequest request = query.request();
-        long end = marks.highWatermark();
+        long end = marks.endOffset(query.committed());
         if (cursor.isPresent()) {
             // A replica that lags must not move a cursor back, or the next page would repeat records.
             begin(marks, query.backwards() ? Math.min(cursor.getAsLong(), end) : cursor.getAsLong());
@@ -128,7 +128,8 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
                                                     end)),
                                     this::onRefused));
         } else if (request.hasOffset()) {
-            begin(marks, Math.min(request.getOffset(), end));
+            // Forwards, a start within an open transaction stays, or a later page would have records before it.
+            begin(marks, Math.min(request.getOffset(), query.backwards() ? end : marks.highWatermark()));
         } else {
             begin(marks, query.backwards() ? end : 0);
         }
@@ -144,18 +145,24 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
         coverage.setReached(true)
                 .setLowWatermark(lowWatermark)
                 .setHighWatermark(marks.highWatermark())
-                .setMayHaveHoles(marks.mayHaveHoles());
+                .setMayHaveHoles(ReadRequests.mayHaveHoles(marks, query.committed()));
+        ReadRequests.stableOffset(marks, query.committed()).ifPresent(coverage::setStableOffset);
         if (isDone()) {
             stop();
         } else if (query.backwards()) {
             openWindow(1);
         } else {
-            open(position, marks.highWatermark());
+            open(position, endOf(coverage));
         }
     }
 
+    /** The offset at which the log ends for this search. */
+    static long endOf(PartitionCoverage.Builder coverage) {
+        return coverage.hasStableOffset() ? coverage.getStableOffset() : coverage.getHighWatermark();
+    }
+
     private boolean isDone() {
-        boolean atEnd = query.backwards() ? position <= lowWatermark : position >= coverage.getHighWatermark();
+        boolean atEnd = query.backwards() ? position <= lowWatermark : position >= endOf(coverage);
         return atEnd || matches.isFull() || scannedBytes >= maxScanBytes;
     }
 
@@ -167,8 +174,12 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
     }
 
     private void open(long from, long until) {
-        ReadSpec spec =
-                new ReadSpec(new ReadSpec.From.Offset(from), OptionalLong.of(until), 0, false, ReadConsistency.LOCAL);
+        ReadSpec spec = new ReadSpec(
+                new ReadSpec.From.Offset(from),
+                OptionalLong.of(until),
+                0,
+                false,
+                query.freshness(ReadConsistency.LOCAL));
         read = door.openRead(grant.caller(), partition, spec, reading, this);
     }
 

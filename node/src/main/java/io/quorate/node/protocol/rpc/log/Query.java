@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.protocol.rpc.Requests;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
@@ -45,6 +46,14 @@ record Query(
                             + "; get the rest with the answer's cursor");
         }
         return unsigned == 0 ? usual : unsigned;
+    }
+
+    Freshness freshness(ReadConsistency level) {
+        return Freshness.of(level).withCommitted(committed());
+    }
+
+    boolean committed() {
+        return request.getCommitted();
     }
 
     boolean backwards() {

@@ -36,6 +36,16 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     private boolean plain;
     private boolean takesVersion2;
     private boolean acceptsHoles;
+    private boolean committed;
+
+    /** Whether a slice has had holes that its marks may not tell of: a trim forgets the aborts below it. */
+    private boolean hadTrimmedHoles;
+
+    /** The end of the last slice, and its {@link Slice#lastGeneration} if aborted records may come before that. */
+    private long sliceEnd;
+
+    private long holeGeneration;
+
     private MissedDeletes deletes = new MissedDeletes(OptionalLong.empty());
     private boolean ended;
 
@@ -49,7 +59,8 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     final void open(ReadRequest request, UnreadBudget.Account unread) {
         plain = request.getPlain();
         takesVersion2 = Integer.toUnsignedLong(request.getMaxBatchVersion()) >= BatchHeader.VERSION_2;
-        acceptsHoles = plain || request.getAcceptsHoles();
+        committed = request.getCommitted();
+        acceptsHoles = plain || committed || request.getAcceptsHoles();
         try {
             deletes = new MissedDeletes(ReadRequests.sweptOffsetOf(request));
             session = CallSession.ofRead(
@@ -81,6 +92,9 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
                     .with("field", "accepts_holes")
                     .with("floor", slice.marks().floor()));
         }
+        hadTrimmedHoles |= committed && slice.marks().lowWatermark() > fromOffset && hasHole(slice, fromOffset);
+        sliceEnd = slice.nextOffset();
+        holeGeneration = committed && slice.marks().hasAborted() ? slice.lastGeneration() : 0;
         return deletes.check(fromOffset, slice.marks());
     }
 
@@ -126,13 +140,21 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     }
 
     private void send(ReadResponse.Builder response, Marks marks, long nextOffset, long costBytes) {
+        if (holeGeneration > 0 && nextOffset == sliceEnd) {
+            response.setHoleGeneration(holeGeneration);
+        }
         respond(
-                withMarks(plain || marks.mayHaveHoles() ? response.setNextOffset(nextOffset) : response, marks),
+                withMarks(plain || mayHaveHoles(marks) ? response.setNextOffset(nextOffset) : response, marks),
                 costBytes);
     }
 
+    private boolean mayHaveHoles(Marks marks) {
+        return hadTrimmedHoles || ReadRequests.mayHaveHoles(marks, committed);
+    }
+
     private ReadResponse withMarks(ReadResponse.Builder response, Marks marks) {
-        session.extend(marks, response::setSessionToken);
+        ReadRequests.stableOffset(marks, committed).ifPresent(response::setStableOffset);
+        session.extend(marks, committed, response::setSessionToken);
         deletes.note(marks);
         marks.stalenessMillis().ifPresent(response::setStalenessMs);
         if (marks.lastGeneration() > 0) {
@@ -141,7 +163,7 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         return response.setHighWatermark(marks.highWatermark())
                 .setLowWatermark(marks.lowWatermark())
                 .setGeneration(marks.generation())
-                .setMayHaveHoles(marks.mayHaveHoles())
+                .setMayHaveHoles(mayHaveHoles(marks))
                 .setFloor(marks.floor())
                 .setHorizon(marks.horizon())
                 .setSweptOffset(deletes.sweptOffset())

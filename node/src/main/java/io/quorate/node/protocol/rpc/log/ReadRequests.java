@@ -2,6 +2,7 @@
 package io.quorate.node.protocol.rpc.log;
 
 import io.quorate.node.api.Freshness;
+import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.protocol.rpc.Requests;
@@ -10,11 +11,12 @@ import io.quorate.v1.Consistency;
 import io.quorate.v1.ReadRequest;
 import java.util.OptionalLong;
 
-/** Checks the fields of a read, and converts them for the node. */
+/** Checks the fields of a read, and converts them for the node. It also picks the marks that depend on those fields. */
 final class ReadRequests {
     private ReadRequests() {}
 
-    static Freshness freshness(Consistency asked, CallSession session, boolean hasBound, long boundMillis)
+    static Freshness freshness(
+            Consistency asked, CallSession session, boolean hasBound, long boundMillis, boolean committed)
             throws InvalidRequestException {
         ReadConsistency consistency = consistency(asked);
         if (hasBound != (consistency == ReadConsistency.BOUNDED)) {
@@ -24,7 +26,18 @@ final class ReadRequests {
                             ? "is only for CONSISTENCY_BOUNDED; ask for that level"
                             : "is required with CONSISTENCY_BOUNDED");
         }
-        return new Freshness(consistency, session.token(), Requests.number("max_staleness_ms", boundMillis));
+        return new Freshness(consistency, session.token(), Requests.number("max_staleness_ms", boundMillis), committed);
+    }
+
+    /** The {@code stable_offset} of a response. */
+    static OptionalLong stableOffset(Marks marks, boolean committed) {
+        long end = marks.endOffset(committed);
+        return end < marks.highWatermark() ? OptionalLong.of(end) : OptionalLong.empty();
+    }
+
+    /** The {@code may_have_holes} of a response. */
+    static boolean mayHaveHoles(Marks marks, boolean committed) {
+        return marks.mayHaveHoles() || (committed && marks.hasAborted());
     }
 
     /** For a request that has no fields for a token and a bound. It must not pass for one of a new session. */
@@ -83,8 +96,12 @@ final class ReadRequests {
     }
 
     static ReadSpec specOf(ReadRequest request, CallSession session) throws InvalidRequestException {
-        Freshness freshness =
-                freshness(request.getConsistency(), session, request.hasMaxStalenessMs(), request.getMaxStalenessMs());
+        Freshness freshness = freshness(
+                request.getConsistency(),
+                session,
+                request.hasMaxStalenessMs(),
+                request.getMaxStalenessMs(),
+                request.getCommitted());
         if (request.getFollow()
                 && freshness.isBounded()
                 && freshness.maxStalenessMillis() < Freshness.MIN_FOLLOWING_MILLIS) {

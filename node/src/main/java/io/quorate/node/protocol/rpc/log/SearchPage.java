@@ -122,7 +122,10 @@ final class SearchPage {
                 after.set(coverage.getPartition(), query.backwards() ? from : until);
                 covered += until - from;
                 remaining += Math.max(
-                        0, query.backwards() ? from - coverage.getLowWatermark() : coverage.getHighWatermark() - until);
+                        0,
+                        query.backwards()
+                                ? from - coverage.getLowWatermark()
+                                : PartitionSearch.endOf(coverage) - until);
             }
         }
         return new Result.Ok<>(response.addAllRecords(matches.toList())

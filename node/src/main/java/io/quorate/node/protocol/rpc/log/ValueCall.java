@@ -53,7 +53,11 @@ final class ValueCall {
         this.session = CallSession.ofRead(
                 context, request.getConsistency(), request.hasSessionToken(), request.getSessionToken());
         this.freshness = ReadRequests.freshness(
-                request.getConsistency(), session, request.hasMaxStalenessMs(), request.getMaxStalenessMs());
+                request.getConsistency(),
+                session,
+                request.hasMaxStalenessMs(),
+                request.getMaxStalenessMs(),
+                /* committed= */ true);
     }
 
     void start() {
@@ -129,7 +133,8 @@ final class ValueCall {
         if (marks.lastGeneration() > 0) {
             response.setLastGeneration(marks.lastGeneration());
         }
-        session.extend(marks, response::setSessionToken);
+        ReadRequests.stableOffset(marks, true).ifPresent(response::setStableOffset);
+        session.extend(marks, true, response::setSessionToken);
         marks.stalenessMillis().ifPresent(response::setStalenessMs);
         grant.caller().tenant().onRead(response.getRecord().getSerializedSize());
         return response.build();
