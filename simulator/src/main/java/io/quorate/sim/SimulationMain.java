@@ -25,6 +25,8 @@ import java.nio.file.Path;
  *   replay FILE           runs a scenario and prints its timeline if it fails
  *   plot PLOT FIRST SEEDS runs SEEDS seeds from FIRST on, all with this plot
  *   groups FIRST SEEDS    runs the next SEEDS seeds from FIRST on that have consumer groups
+ *   transactions FIRST SEEDS
+ *                         runs SEEDS seeds from FIRST on, all with transactions
  *   operator SEED         runs a seed with the operator, and prints its timeline
  *   operator FIRST SEEDS  runs SEEDS seeds from FIRST on, all with the operator
  *   storm SEED GROUPS     makes this many groups elect leaders at once, on slow disks
@@ -54,6 +56,8 @@ public final class SimulationMain {
             }
             case "groups" ->
                 SoakWorker.runWithConsumerGroups(Long.decode(arguments[1]), Integer.parseInt(arguments[2]), System.out);
+            case "transactions" ->
+                SoakWorker.runWithTransactions(Long.decode(arguments[1]), Integer.parseInt(arguments[2]), System.out);
             case "operator" -> {
                 if (arguments.length > 2) {
                     SoakWorker.runWithOperator(Long.decode(arguments[1]), Integer.parseInt(arguments[2]), System.out);

@@ -18,6 +18,7 @@
  *   <li>{@code consumer}: do consumer groups keep their promises?
  *   <li>{@code user}: does a closed cluster keep its promises?
  *   <li>{@code table}: does a compacted topic keep its promises?
+ *   <li>{@code transaction}: do transactions keep their promises?
  *   <li>{@code fault}: what fails, and when?
  *   <li>{@code run}: how does one run go from start to end?
  *   <li>{@code soak}: how are failing seeds found and shortened?

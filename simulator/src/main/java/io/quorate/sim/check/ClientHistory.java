@@ -4,6 +4,7 @@ package io.quorate.sim.check;
 import static io.quorate.sim.invariant.Violation.require;
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
@@ -17,11 +18,15 @@ import java.util.Map;
  * appended) or unknown. Only an unknown one may appear in the log without an acknowledgement.
  */
 public final class ClientHistory {
-    private record Sequences(long groupId, long producerId) {}
+    private record Sequences(long groupId, long producerId, int epoch) {}
 
     private final Map<Payload, SentBatch> batches = new LinkedHashMap<>();
     private final Map<Sequences, Long> nextSequences = new HashMap<>();
     private final Map<Long, Long> acknowledgedUpTo = new HashMap<>();
+
+    /** By producer id. */
+    private final Map<Long, Integer> newestEpochs = new HashMap<>();
+
     private long acknowledged;
     private long duplicates;
 
@@ -73,8 +78,8 @@ public final class ClientHistory {
         return batch;
     }
 
-    /** Checks a batch when the first replica applies it. */
-    void onCommitted(long groupId, LogEntry entry) {
+    /** Checks a batch when the first replica applies it, and returns it. */
+    SentBatch onCommitted(long groupId, LogEntry entry) {
         SentBatch batch = requireMeantFor(groupId, entry);
         require(!batch.isCommitted(), Invariant.EXACTLY_ONCE, "%s is committed again as %s", batch, entry);
         require(
@@ -93,7 +98,9 @@ public final class ClientHistory {
                 entry);
         batch.committedAt(entry.index());
         if (batch.isIdempotent()) {
-            Sequences key = new Sequences(groupId, batch.producerId());
+            int epoch =
+                    batch.transaction().map(whole -> whole.producer().epoch()).orElse(0);
+            Sequences key = new Sequences(groupId, batch.producerId(), epoch);
             long next = nextSequences.getOrDefault(key, 0L);
             require(
                     batch.baseSequence() == next,
@@ -104,6 +111,16 @@ public final class ClientHistory {
                     next);
             nextSequences.put(key, batch.nextSequence());
         }
+        return batch;
+    }
+
+    /** A coordinator has answered with this epoch. No transaction of an older one may commit from now on. */
+    public void onEpoch(ProducerEpoch given) {
+        newestEpochs.merge(given.id(), given.epoch(), Math::max);
+    }
+
+    boolean isFenced(ProducerEpoch producer) {
+        return producer.epoch() < newestEpochs.getOrDefault(producer.id(), 0);
     }
 
     /** Checks a node's answer that the batch is committed. */

@@ -110,7 +110,7 @@ public final class ClusterChecker {
         }
     }
 
-    /** Registers a Raft group that stores consumer groups. */
+    /** Registers a Raft group that stores consumer groups or transactions. */
     public void onCoordinator(long groupId, List<NodeId> replicas) {
         coordinators.add(groupId);
         onGroup(groupId, replicas);
@@ -291,7 +291,8 @@ public final class ClusterChecker {
             trims.onTrimmed(oracle, keptFrom, oracle.lowWatermark());
         }
         if (first && entry.type() == EntryType.RECORDS && !isAuditLog(groupId)) {
-            history.onCommitted(groupId, entry);
+            SentBatch batch = history.onCommitted(groupId, entry);
+            oracle.transactions().ifPresent(transactions -> transactions.onBatch(batch, entry));
         }
         if (first && sampled.getAsBoolean()) {
             requireQuorumDurable(groupId, entry, "applied");

@@ -34,6 +34,7 @@ public final class GroupOracle {
 
     private final BaseChecker bases;
     private Optional<TableOracle> table = Optional.empty();
+    private Optional<TransactionOracle> transactions = Optional.empty();
     private long trimmedTo;
     private long lowWatermark;
 
@@ -56,13 +57,29 @@ public final class GroupOracle {
         return table;
     }
 
+    /** Lets the log have markers. Call it before the first one. */
+    public void expectTransactions() {
+        transactions = Optional.of(new TransactionOracle(this));
+    }
+
+    /** Empty unless this is a partition in a run with transactions. */
+    public Optional<TransactionOracle> transactions() {
+        return transactions;
+    }
+
+    /** A committed reader that has all of {@link #committed()} comes at least this far. */
+    public long stableOffset() {
+        return transactions.map(TransactionOracle::stableOffset).orElseGet(this::nextOffset);
+    }
+
     public BaseChecker bases() {
         return bases;
     }
 
     /** Whether a replica with these marks must have a record in this range, unless it is trimmed. */
     public boolean keepsAny(long from, long until, Marks marks) {
-        return table.map(all -> all.firstKept(from, until, marks).isPresent()).orElse(from < until);
+        return table.map(all -> all.firstKept(from, until, marks, false).isPresent())
+                .orElse(from < until);
     }
 
     public AcceptedLosses losses() {
@@ -168,13 +185,17 @@ public final class GroupOracle {
         if (entry.type() == EntryType.RECORDS) {
             records.add(entry);
             table.ifPresent(all -> all.onCommitted(entry));
-        } else if (entry.type() == EntryType.COMMAND && nextOffset > 0) {
+        } else if (entry.type() == EntryType.COMMAND && !takeMarker(entry) && nextOffset > 0) {
             // The registry and the coordinators have other commands, but no records.
             // A trim command (docs/internals/formats.md): version, kind, low-water mark, first index.
             long trimmedFrom = entry.payload().asReadOnlyBuffer().getLong(2);
             lowWatermark = Math.max(lowWatermark, Math.min(trimmedFrom, nextOffset));
             lowWatermarks.put(entry.index(), lowWatermark);
         }
+    }
+
+    private boolean takeMarker(LogEntry command) {
+        return transactions.isPresent() && transactions.get().onCommand(command);
     }
 
     public long groupId() {

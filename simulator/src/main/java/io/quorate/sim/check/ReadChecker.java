@@ -7,15 +7,26 @@ import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.sim.invariant.Invariant;
 import java.util.List;
+import java.util.Optional;
 
-/** Checks that one reader of a partition gets the committed batches, in order, and without gaps but those of compaction. */
+/** Checks that one reader of a partition gets the committed batches, in order, and without gaps but those of compaction and aborts. */
 public final class ReadChecker {
     private final GroupOracle oracle;
     private final String reader;
+
+    /** Empty unless the reader is a committed one. */
+    private final Optional<TransactionOracle> transactions;
+
     private long position;
 
     /** @param position the offset that the reader asked for */
     public ReadChecker(GroupOracle oracle, String reader, long position) {
+        this(oracle, reader, position, false);
+    }
+
+    /** @param committed see {@link io.quorate.node.api.Freshness#committed} */
+    public ReadChecker(GroupOracle oracle, String reader, long position, boolean committed) {
+        this.transactions = oracle.transactions().filter(any -> committed);
         this.oracle = oracle;
         this.reader = reader;
         this.position = position;
@@ -50,12 +61,30 @@ public final class ReadChecker {
     }
 
     public void onSlice(Slice slice) {
+        transactions.ifPresent(outcomes -> outcomes.checkSlice(reader, slice));
         if (oracle.table().isPresent()) {
-            oracle.table().get().checkSlice(reader, position, slice);
+            oracle.table().get().checkSlice(reader, position, slice, transactions.isPresent());
             position = slice.nextOffset();
+        } else if (transactions.isPresent()) {
+            for (StoredBatch batch : slice.batches()) {
+                passAborted(transactions.get(), batch.baseOffset());
+                onBatches(List.of(batch));
+            }
+            passAborted(transactions.get(), slice.nextOffset());
         } else {
             onBatches(slice.batches());
         }
+    }
+
+    private void passAborted(TransactionOracle outcomes, long until) {
+        require(
+                outcomes.skipAborted(position) >= until,
+                Invariant.ALL_COMMITTED_IS_READ,
+                "%s of group %d did not get the record at offset %d",
+                reader,
+                oracle.groupId(),
+                outcomes.skipAborted(position));
+        position = Math.max(position, until);
     }
 
     void onBatches(List<StoredBatch> batches) {

@@ -4,6 +4,7 @@ package io.quorate.sim.check;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.raft.log.Payload;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,7 @@ public final class SentBatch {
     private @Nullable Payload version2;
 
     private OptionalLong expectedOffset = OptionalLong.empty();
+    private Optional<SentTransaction> transaction = Optional.empty();
     private int attemptsOpen;
     private long committedIndex = NONE;
     private long acknowledgedOffset = NONE;
@@ -77,6 +79,14 @@ public final class SentBatch {
         return expectedOffset;
     }
 
+    void joins(SentTransaction whole) {
+        transaction = Optional.of(whole);
+    }
+
+    Optional<SentTransaction> transaction() {
+        return transaction;
+    }
+
     public int recordCount() {
         return recordCount;
     }
@@ -110,7 +120,7 @@ public final class SentBatch {
         acknowledgedOffset = offset;
     }
 
-    long acknowledgedOffset() {
+    public long acknowledgedOffset() {
         return acknowledgedOffset;
     }
 

@@ -15,6 +15,7 @@ import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordCursor;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -50,6 +51,9 @@ public final class TableOracle {
 
     private final Map<String, NavigableSet<Long>> offsetsByKey = new TreeMap<>();
 
+    /** By offset. These records are not in {@link #offsetsByKey}, so they replace none. */
+    private final BitSet aborted = new BitSet();
+
     /** @param keys how many different keys the writers use */
     TableOracle(long groupId, int keys) {
         this.groupId = groupId;
@@ -72,6 +76,13 @@ public final class TableOracle {
                         .computeIfAbsent(record.key(), key -> new TreeSet<>())
                         .add(record.offset());
             }
+        }
+    }
+
+    void onAborted(LogEntry entry) {
+        aborted.set((int) entry.baseOffset(), (int) entry.nextOffset());
+        for (Written record : records.subList((int) entry.baseOffset(), (int) entry.nextOffset())) {
+            Optional.ofNullable(record.key()).map(offsetsByKey::get).ifPresent(all -> all.remove(record.offset()));
         }
     }
 
@@ -122,9 +133,10 @@ public final class TableOracle {
         return records.get(Math.toIntExact(offset));
     }
 
-    /** The first record in this range that a replica with these marks must still have. */
-    Optional<Written> firstKept(long from, long until, Marks marks) {
+    /** The first record in this range that a replica with these marks must serve, to a committed reader or another. */
+    Optional<Written> firstKept(long from, long until, Marks marks, boolean committed) {
         return LongStream.range(from, until)
+                .filter(offset -> !aborted.get((int) offset) || (!committed && offset >= marks.floor()))
                 .mapToObj(this::at)
                 .filter(record -> !isReplacedBelow(record, marks.floor())
                         && !(record.isTombstone() && record.offset() < marks.horizon()))
@@ -132,7 +144,7 @@ public final class TableOracle {
     }
 
     /** Checks that the slice has the history from this offset on, without any record but those that may be gone. */
-    void checkSlice(String reader, long from, Slice slice) {
+    void checkSlice(String reader, long from, Slice slice, boolean committed) {
         Marks marks = slice.marks();
         require(
                 from < slice.nextOffset() && slice.nextOffset() <= records.size(),
@@ -155,11 +167,11 @@ public final class TableOracle {
                     batch);
             for (Written served : recordsOf(batch)) {
                 checkServed(reader, served, served.offset() >= from ? marks.sweptOffset() : 0);
-                checkHole(reader, position, served.offset(), marks);
+                checkHole(reader, position, served.offset(), marks, committed);
                 position = Math.max(position, served.offset() + 1);
             }
         }
-        checkHole(reader, position, slice.nextOffset(), marks);
+        checkHole(reader, position, slice.nextOffset(), marks, committed);
     }
 
     private void checkServed(String reader, Written served, long sweptOffset) {
@@ -180,8 +192,8 @@ public final class TableOracle {
                 sweptOffset);
     }
 
-    private void checkHole(String reader, long from, long until, Marks marks) {
-        firstKept(from, until, marks).ifPresent(kept -> {
+    private void checkHole(String reader, long from, long until, Marks marks, boolean committed) {
+        firstKept(from, until, marks, committed).ifPresent(kept -> {
             throw Violation.of(
                     Invariant.ONLY_REPLACED_IS_DROPPED,
                     "%s of group %d did not get %s, with %s",
@@ -191,7 +203,7 @@ public final class TableOracle {
                     marks);
         });
         require(
-                from >= until || marks.mayHaveHoles(),
+                from >= until || marks.mayHaveHoles() || (committed && aborted.nextClearBit((int) from) >= until),
                 Invariant.ANSWER_PLAUSIBLE,
                 "%s of group %d met a hole at offset %d, with %s",
                 reader,

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.consumer;
 
-import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.GroupApi;
-import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.NodeId;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.workload.Clients;
-import io.quorate.sim.workload.SimulatedPartition;
 import io.quorate.sim.workload.TopicChurn;
 import io.quorate.sim.workload.Workload;
 import java.util.ArrayList;
@@ -19,7 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Starts and stops the consumer groups of a run, and shows the coordinator's Raft groups to the other checkers. */
+/** Starts and stops the consumer groups of a run. */
 public final class ConsumerGroups implements Workload.Addition {
     static final int SHORT_EXPIRY_MILLIS = 400;
 
@@ -88,7 +84,7 @@ public final class ConsumerGroups implements Workload.Addition {
             clients.after(delayMillis, "members-wanted", group.pool()::supervise);
             group.operator().step();
         }
-        awaitCoordinators();
+        workload.awaitCoordinators(GroupApi.TOPIC);
     }
 
     /** Whether faults should still wait for the first member to join. */
@@ -97,24 +93,6 @@ public final class ConsumerGroups implements Workload.Addition {
                 && groups.stream()
                         .flatMap(group -> group.pool().running().stream())
                         .noneMatch(SimulatedMember::hasJoined);
-    }
-
-    /** The cluster creates the internal topic by itself, so no client is told its Raft groups. */
-    private void awaitCoordinators() {
-        clients.internalTopic(GroupApi.TOPIC)
-                .ifPresentOrElse(
-                        topic -> topic.partitions().forEach(this::onCoordinator),
-                        () -> clients.after(LOOK_MILLIS, "coordinators-wanted", this::awaitCoordinators));
-    }
-
-    private void onCoordinator(PartitionView view) {
-        clients.checker()
-                .onCoordinator(
-                        view.groupId(),
-                        view.replicas().stream().map(NodeId::new).toList());
-        workload.keepMoving(
-                new SimulatedPartition(new TopicPartition(GroupApi.TOPIC, view.partition(), view.groupId())),
-                view.replicas().size());
     }
 
     @Override

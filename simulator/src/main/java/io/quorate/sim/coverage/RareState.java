@@ -226,6 +226,17 @@ public enum RareState {
     VALUE_FOUND_IN_BASE(400),
     /** The faults had ended, and no file had a value that was replaced or deleted. */
     VALUES_ERASED(600),
+    TRANSACTION_COMMITTED,
+    /** A commit was confirmed although the answer to an earlier attempt was lost. */
+    COMMIT_REPEATED,
+    TRANSACTION_TIMED_OUT,
+    TRANSACTION_ABORTED_BY_OPERATOR,
+    ZOMBIE_FENCED,
+    /** A classic end came on a connection that was older than the open transaction. */
+    OLD_CONNECTION_REFUSED,
+    ABORTED_RECORDS_SKIPPED,
+    /** A committed reader skipped records whose abort is in a page. */
+    PAGED_RECORDS_SKIPPED,
 
     // From here on, only the runs with an operator reach the states.
     OPERATOR_WAS_REFUSED(60),

@@ -132,6 +132,18 @@ public enum Invariant {
     ONE_OWNER_IN_A_GENERATION,
     /** No commit or heartbeat counts once a later generation has its assignment, or once the member's heir has joined. */
     OLD_GENERATION_IS_FENCED,
+    /** All batches of a transaction are committed or all are aborted, and only its writer commits it. */
+    ALL_OR_NONE,
+    /** A committed reader gets no record of an open or aborted transaction. */
+    ONLY_COMMITTED_IS_READ,
+    /** A committed reader gets all other records. A session gets its commits, unless an older transaction is open. */
+    ALL_COMMITTED_IS_READ,
+    /** Once a name's new epoch is answered, no transaction of an older epoch commits. */
+    OLD_EPOCH_NEVER_COMMITS,
+    /** A writer is told the true outcome of its transaction, and a commit only when all partitions have it. */
+    ANSWERED_OUTCOME_IS_TRUE,
+    /** No transaction begins in a partition after its end, or before the end of its producer's last one. */
+    NO_TRANSACTION_HANGS,
     /** No node accepts a batch of a user, or delivers records to it, if the user never had the right. */
     SERVED_ONLY_WITH_THE_RIGHT,
     /** Five seconds after a rule, token or user was revoked, no node serves records by it, even if it is cut off. */

@@ -11,6 +11,7 @@ import io.quorate.node.NodeSettings;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.PortsView;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.TransactionSettings;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.security.FirstAdministrator;
 import io.quorate.node.cluster.security.SecuritySetup;
@@ -174,6 +175,11 @@ public final class SimulatedNode {
         settings = settings.with(groups);
     }
 
+    /** Sets the limits of transactions, from the next start on. */
+    public void configure(TransactionSettings transactions) {
+        settings = settings.with(transactions);
+    }
+
     /** Gives the node a zone, and the default pace of scrubbing. It must be in service. */
     public void placeIn(String zone, int replaceVoterAfterMillis) {
         settings = settings(
@@ -235,7 +241,7 @@ public final class SimulatedNode {
      * @param others the nodes in its configuration, including itself
      */
     public void putInService(List<NodeId> others) {
-        settings = settings(id, others, options, true).with(settings.groups());
+        settings = settings(id, others, options, true).with(settings.groups()).with(settings.transactions());
         inService = true;
     }
 
@@ -263,7 +269,7 @@ public final class SimulatedNode {
 
     /** Completes the configuration of a founder, from its next start on. */
     public void nameAll(List<NodeId> all) {
-        settings = settings(id, all, options, false).with(settings.groups());
+        settings = settings(id, all, options, false).with(settings.groups()).with(settings.transactions());
         foundsWithoutOthers = false;
     }
 

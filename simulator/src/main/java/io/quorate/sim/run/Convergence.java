@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
@@ -93,7 +94,8 @@ final class Convergence {
         Map<Long, LogEntry> settled = new HashMap<>();
         checker.oracles().forEach(oracle -> settled.put(oracle.groupId(), oracle.last()));
         compareDisks(settled);
-        readEverythingAgain(settled);
+        readEverythingAgain(settled, false);
+        readEverythingAgain(settled, true);
         compareLowWatermarks();
         return time.nowNanos() - start;
     }
@@ -201,17 +203,20 @@ final class Convergence {
         }
     }
 
-    private void readEverythingAgain(Map<Long, LogEntry> settled) {
+    private void readEverythingAgain(Map<Long, LogEntry> settled, boolean committed) {
         for (SimulatedPartition partition : workload.partitions()) {
+            if (committed && checker.oracle(partition.groupId()).transactions().isEmpty()) {
+                continue;
+            }
             for (NodeId replica : checker.replicas(partition.groupId())) {
                 long leastOffset =
                         requireNonNull(settled.get(partition.groupId())).nextOffset();
                 long limit = time.nowNanos() + LIMIT_NANOS;
-                FinalRead read = readToTheEnd(partition, replica, limit);
+                FinalRead read = readToTheEnd(partition, replica, committed, limit);
                 while ((read.isTrimmed() || read.foundDamage()) && time.nowNanos() < limit) {
                     // Retry: retention may have trimmed the start of the read, or the read may have found rot.
                     runner.runUntil(time.nowNanos() + STEP_NANOS);
-                    read = readToTheEnd(partition, replica, limit);
+                    read = readToTheEnd(partition, replica, committed, limit);
                 }
                 if (read.refusal != null || read.reader.position() < leastOffset) {
                     throw new Violation(
@@ -258,10 +263,10 @@ final class Convergence {
         return List.copyOf(found);
     }
 
-    private FinalRead readToTheEnd(SimulatedPartition partition, NodeId replica, long limit) {
+    private FinalRead readToTheEnd(SimulatedPartition partition, NodeId replica, boolean committed, long limit) {
         GroupOracle oracle = checker.oracle(partition.groupId());
-        FinalRead read = new FinalRead(new ReadChecker(oracle, "final reader at " + replica, 0));
-        nodes.get(MemberId.node(replica).value() - 1).onLoop(api -> read.open(api, partition));
+        FinalRead read = new FinalRead(new ReadChecker(oracle, "final reader at " + replica, 0, committed));
+        nodes.get(MemberId.node(replica).value() - 1).onLoop(api -> read.open(api, partition, committed));
         while (!read.ended && time.nowNanos() < limit) {
             runner.runUntil(time.nowNanos() + STEP_NANOS);
         }
@@ -314,9 +319,9 @@ final class Convergence {
             return refusal != null && refusal.reason() == Refusal.Reason.TRIMMED;
         }
 
-        private void open(NodeApi api, SimulatedPartition partition) {
-            ReadSpec spec =
-                    new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LOCAL);
+        private void open(NodeApi api, SimulatedPartition partition, boolean committed) {
+            Freshness local = Freshness.of(ReadConsistency.LOCAL).withCommitted(committed);
+            ReadSpec spec = new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, local);
             Result<ReadSession> result = api.read(partition.name(), spec, this);
             if (result instanceof Result.Refused<ReadSession> refused) {
                 onRefused(refused.refusal());

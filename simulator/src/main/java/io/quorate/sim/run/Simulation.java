@@ -39,6 +39,7 @@ import io.quorate.sim.table.CompactedTopic;
 import io.quorate.sim.time.Timeline;
 import io.quorate.sim.time.TraceHash;
 import io.quorate.sim.time.VirtualTime;
+import io.quorate.sim.transaction.TransactionClients;
 import io.quorate.sim.user.ClosedCluster;
 import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.Flood;
@@ -78,6 +79,7 @@ public final class Simulation {
     private static final long KAFKA_SALT = 0x636C_6173_7369_63L;
     private static final long USER_SALT = 0x5573657273L;
     private static final long TABLE_SALT = 0x5461626C65L;
+    private static final long TRANSACTION_SALT = 0x436F6D6D6974L;
     private static final long PLOT_SALT = 0x506C6F744FL;
     private static final long EARLIER_SALT = 0x4561726C696572L;
     private static final int DISK_CHECK_ONE_IN = 64;
@@ -104,6 +106,7 @@ public final class Simulation {
     private final Optional<ConsumerGroups> consumers;
     private final Optional<ClosedCluster> users;
     private final Optional<CompactedTopic> table;
+    private final Optional<TransactionClients> transactions;
     private final Convergence convergence;
     private long events;
 
@@ -114,7 +117,12 @@ public final class Simulation {
         Prng tablePrng = new Prng(scenario.seed() ^ TABLE_SALT);
         SimulationOptions drawn =
                 scenario.plot().shape(SimulationOptions.draw(prng.split(), scenario.allReductions()), plotPrng.split());
-        options = scenario.hasCompaction() ? drawn.compacting(tablePrng) : drawn;
+        Prng transactionPrng = new Prng(scenario.seed() ^ TRANSACTION_SALT);
+        if (scenario.hasCompaction()) {
+            options = drawn.compacting(tablePrng);
+        } else {
+            options = scenario.hasTransactions() ? drawn.transacting(transactionPrng, scenario.reductions()) : drawn;
+        }
         Prng sampling = prng.split();
         NodeDisks disks = new NodeDisks(nodes);
         checker = new ClusterChecker(disks, () -> sampling.nextInt(DISK_CHECK_ONE_IN) == 0);
@@ -191,6 +199,10 @@ public final class Simulation {
                 ? Optional.of(new CompactedTopic(nodes, clients, trueTime, tablePrng, this::onSettingChange))
                 : Optional.empty();
         table.ifPresent(workload::giveFirstTopicTo);
+        transactions = scenario.hasTransactions()
+                ? Optional.of(new TransactionClients(nodes, workload, clients, transactionPrng))
+                : Optional.empty();
+        transactions.ifPresent(workload::add);
         Prng lingerPrng = new Prng(scenario.seed() ^ LINGER_SALT);
         if (lingerPrng.nextInt(LINGERERS_IN_ONE_RUN_OF) == 0
                 && !scenario.reductions().contains(Reduction.NO_PLAIN_WRITERS)) {
@@ -273,6 +285,7 @@ public final class Simulation {
         if (scenario.plot() == Plot.NONE) {
             consumers.ifPresent(groups -> giveHeadStart(groups::wantHeadStart));
             table.ifPresent(topic -> giveHeadStart(topic::wantsHeadStart));
+            transactions.ifPresent(writers -> giveHeadStart(writers::wantHeadStart));
         }
         users.ifPresent(cluster -> giveHeadStart(cluster::wantsHeadStart));
         faults.start(scenario.faults());
@@ -301,7 +314,7 @@ public final class Simulation {
                 sightings);
     }
 
-    /** Holds the faults back until the groups, users or compacted topics work. Otherwise they would often end before that. */
+    /** Holds the faults back until the groups, users, compacted topics or transactions work. Otherwise they would often end before that. */
     private void giveHeadStart(BooleanSupplier wanted) {
         long firstScriptedNanos = scenario.faults().orElse(List.of()).stream()
                 .mapToLong(Fault::atNanos)

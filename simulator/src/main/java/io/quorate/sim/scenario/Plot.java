@@ -80,7 +80,7 @@ public enum Plot {
     }
 
     /** The other plots have clients or faults that rely on whole batches in the log. */
-    boolean allowsCompaction() {
+    boolean allowsHoles() {
         return this != SHARED_DAMAGE && this != CLOSED_CLUSTER;
     }
 

@@ -19,6 +19,7 @@ import java.util.Set;
  *   plot STRANDED_LEADER
  *   consumer-groups
  *   compaction
+ *   transactions
  *   faulty-millis 1800
  *   fault 1234567890 CRASH node=2 down=300 recovery=-1
  *   no-faults                                              an empty script
@@ -29,6 +30,7 @@ import java.util.Set;
  * @param plot         the arranged sequence of faults
  * @param hasConsumerGroups whether consumer groups read the topics
  * @param hasCompaction whether the first topic is compacted
+ * @param hasTransactions whether some writers use transactions
  * @param faultyMillis how long faults last, in virtual time; empty: the seed decides
  * @param faults       the script; empty: the seed decides
  */
@@ -38,70 +40,117 @@ public record Scenario(
         Plot plot,
         boolean hasConsumerGroups,
         boolean hasCompaction,
+        boolean hasTransactions,
         OptionalInt faultyMillis,
         Optional<List<Fault>> faults) {
     private static final long CONSUMERS_SALT = 0x436F6E73756D65L;
     private static final int CONSUMERS_IN_ONE_RUN_OF = 6;
     private static final long COMPACTION_SALT = 0x436F6D70616374L;
     private static final int COMPACTION_IN_ONE_RUN_OF = 4;
+    private static final long TRANSACTIONS_SALT = 0x41746F6D6963L;
+    private static final int TRANSACTIONS_IN_ONE_RUN_OF = 3;
 
     public Scenario {
         reductions = reductions.isEmpty() ? EnumSet.noneOf(Reduction.class) : EnumSet.copyOf(reductions);
         faults = faults.map(List::copyOf);
     }
 
-    /** A scenario without a plot, consumer groups and compaction. */
+    /** A scenario without a plot, consumer groups, compaction and transactions. */
     public Scenario(long seed, Set<Reduction> reductions, OptionalInt faultyMillis, Optional<List<Fault>> faults) {
-        this(seed, reductions, Plot.NONE, false, false, faultyMillis, faults);
+        this(seed, reductions, Plot.NONE, false, false, false, faultyMillis, faults);
     }
 
     /** A scenario in which the seed decides everything. */
     public static Scenario ofSeed(long seed) {
         return ofSeed(seed, Plot.drawnBy(seed))
                 .withConsumerGroups(new Prng(seed ^ CONSUMERS_SALT).nextInt(CONSUMERS_IN_ONE_RUN_OF) == 0)
-                .withCompaction(new Prng(seed ^ COMPACTION_SALT).nextInt(COMPACTION_IN_ONE_RUN_OF) == 0);
+                .withCompaction(new Prng(seed ^ COMPACTION_SALT).nextInt(COMPACTION_IN_ONE_RUN_OF) == 0)
+                .withTransactions(new Prng(seed ^ TRANSACTIONS_SALT).nextInt(TRANSACTIONS_IN_ONE_RUN_OF) == 0);
     }
 
-    /** A scenario in which the seed decides everything except the plot. It has no consumer groups and no compaction. */
+    /** A scenario in which the seed decides everything except the plot. It has no consumer groups, compaction or transactions. */
     public static Scenario ofSeed(long seed, Plot plot) {
         return new Scenario(
-                seed, EnumSet.noneOf(Reduction.class), plot, false, false, OptionalInt.empty(), Optional.empty());
+                seed,
+                EnumSet.noneOf(Reduction.class),
+                plot,
+                false,
+                false,
+                false,
+                OptionalInt.empty(),
+                Optional.empty());
     }
 
     public Scenario with(Reduction reduction) {
         Set<Reduction> more = EnumSet.of(reduction);
         more.addAll(reductions);
-        return new Scenario(seed, more, plot, hasConsumerGroups, hasCompaction, faultyMillis, faults);
+        return new Scenario(seed, more, plot, hasConsumerGroups, hasCompaction, hasTransactions, faultyMillis, faults);
     }
 
     public Scenario withPlot(Plot other) {
-        return new Scenario(seed, reductions, other, hasConsumerGroups, hasCompaction, faultyMillis, faults);
+        return new Scenario(
+                seed, reductions, other, hasConsumerGroups, hasCompaction, hasTransactions, faultyMillis, faults);
     }
 
     public Scenario withConsumerGroups(boolean wanted) {
-        return new Scenario(seed, reductions, plot, wanted, hasCompaction, faultyMillis, faults);
+        return new Scenario(seed, reductions, plot, wanted, hasCompaction, hasTransactions, faultyMillis, faults);
     }
 
-    /** Has no effect with a plot that does not {@linkplain Plot#allowsCompaction allow it}. */
+    /** Has no effect with a plot that does not {@linkplain Plot#allowsHoles allow it}. */
     public Scenario withCompaction(boolean wanted) {
         return new Scenario(
-                seed, reductions, plot, hasConsumerGroups, wanted && plot.allowsCompaction(), faultyMillis, faults);
+                seed,
+                reductions,
+                plot,
+                hasConsumerGroups,
+                wanted && plot.allowsHoles(),
+                hasTransactions,
+                faultyMillis,
+                faults);
     }
 
-    /** The reductions that apply. Consumer groups, users and compaction take the place of other clients, so that their runs cost no more. */
+    /** Has no effect with a plot that does not {@linkplain Plot#allowsHoles allow it}. */
+    public Scenario withTransactions(boolean wanted) {
+        return new Scenario(
+                seed,
+                reductions,
+                plot,
+                hasConsumerGroups,
+                hasCompaction,
+                wanted && plot.allowsHoles(),
+                faultyMillis,
+                faults);
+    }
+
+    /** The reductions that apply. The clients of a feature take the place of others, so that its runs cost no more. */
     public Set<Reduction> allReductions() {
-        return hasConsumerGroups || plot == Plot.CLOSED_CLUSTER
+        return hasConsumerGroups || hasTransactions || plot == Plot.CLOSED_CLUSTER
                 ? with(Reduction.ONE_TOPIC).with(Reduction.ONE_PRODUCER).with(Reduction.NO_READERS).reductions
                 : hasCompaction ? with(Reduction.ONE_TOPIC).reductions : reductions;
     }
 
     public Scenario withFaults(List<Fault> scripted) {
         return new Scenario(
-                seed, reductions, plot, hasConsumerGroups, hasCompaction, faultyMillis, Optional.of(scripted));
+                seed,
+                reductions,
+                plot,
+                hasConsumerGroups,
+                hasCompaction,
+                hasTransactions,
+                faultyMillis,
+                Optional.of(scripted));
     }
 
     public Scenario withFaultyMillis(int millis) {
-        return new Scenario(seed, reductions, plot, hasConsumerGroups, hasCompaction, OptionalInt.of(millis), faults);
+        return new Scenario(
+                seed,
+                reductions,
+                plot,
+                hasConsumerGroups,
+                hasCompaction,
+                hasTransactions,
+                OptionalInt.of(millis),
+                faults);
     }
 
     /**
@@ -124,6 +173,7 @@ public record Scenario(
                             scenario.plot,
                             scenario.hasConsumerGroups,
                             scenario.hasCompaction,
+                            scenario.hasTransactions,
                             scenario.faultyMillis,
                             scenario.faults);
                 case "without" -> {
@@ -134,6 +184,7 @@ public record Scenario(
                 case "plot" -> scenario = scenario.withPlot(Plot.valueOf(words[1]));
                 case "consumer-groups" -> scenario = scenario.withConsumerGroups(true);
                 case "compaction" -> scenario = scenario.withCompaction(true);
+                case "transactions" -> scenario = scenario.withTransactions(true);
                 case "faulty-millis" -> scenario = scenario.withFaultyMillis(Integer.parseInt(words[1]));
                 case "fault" -> {
                     isScripted = true;
@@ -161,6 +212,9 @@ public record Scenario(
         }
         if (hasCompaction) {
             text.append("compaction\n");
+        }
+        if (hasTransactions) {
+            text.append("transactions\n");
         }
         faultyMillis.ifPresent(
                 millis -> text.append("faulty-millis ").append(millis).append('\n'));

@@ -580,6 +580,32 @@ public record SimulationOptions(
                 oneIn(prng, 8) ? clockErrorMillisMax : SMALL_CLOCK_ERROR_MILLIS);
     }
 
+    /** A copy in which many transactions end, on two partitions. Each needs several groups at once, so most such runs have fewer faults. */
+    public SimulationOptions transacting(Prng prng, Set<Reduction> without) {
+        int milder = pick(prng, 1, 2, 3, 6);
+        return new SimulationOptions(
+                nodes,
+                topics,
+                unless(without, Reduction.ONE_PARTITION, 2, 1),
+                replicationFactor,
+                faultyMillis,
+                tickMillis,
+                raft,
+                logStore,
+                diskLimits,
+                Math.min(housekeepingMillis, SHORT_HOUSEKEEPING_MILLIS),
+                maxInflightBytes,
+                loopTurnNanosMax,
+                clockDrift,
+                network.milder(milder),
+                disk.milder(milder),
+                faults.milder(milder),
+                workload,
+                blackout,
+                retentionMillis,
+                clockErrorMillisMax);
+    }
+
     private static int unless(Set<Reduction> without, Reduction reduction, int drawn, int instead) {
         return without.contains(reduction) ? instead : drawn;
     }

@@ -77,6 +77,9 @@ final class Minimiser {
         if (shortest.scenario().hasCompaction()) {
             attempt(shortest.scenario().withCompaction(false));
         }
+        if (shortest.scenario().hasTransactions()) {
+            attempt(shortest.scenario().withTransactions(false));
+        }
         for (Reduction reduction : Reduction.values()) {
             if (!shortest.scenario().reductions().contains(reduction)) {
                 attempt(shortest.scenario().with(reduction));

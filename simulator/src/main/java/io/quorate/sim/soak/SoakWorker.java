@@ -46,6 +46,13 @@ public final class SoakWorker {
                 .forEach(scenario -> run(scenario, out));
     }
 
+    /** Runs consecutive seeds, and gives each transactions. */
+    public static void runWithTransactions(long first, int seeds, PrintStream out) {
+        for (long seed = first; seed < first + seeds; seed++) {
+            run(Scenario.ofSeed(seed).withTransactions(true), out);
+        }
+    }
+
     /** Runs consecutive seeds, all with the operator. */
     public static void runWithOperator(long first, int seeds, PrintStream out) {
         for (long seed = first; seed < first + seeds; seed++) {

@@ -3,6 +3,7 @@ package io.quorate.sim.table;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadSession;
@@ -65,7 +66,7 @@ final class TableReader {
 
         Table(long startOffset) {
             this.startOffset = startOffset;
-            this.checker = new ReadChecker(oracle, "a reader of the table", 0);
+            this.checker = new ReadChecker(oracle, "a reader of the table", 0, true);
             if (startOffset > 0) {
                 clients.verdict().judge(() -> checker.onTrimmed(startOffset));
             }
@@ -158,7 +159,9 @@ final class TableReader {
             }
             ReadSpec.From from =
                     table == null ? new ReadSpec.From.Earliest() : new ReadSpec.From.Offset(table.checker.position());
-            ReadSpec spec = new ReadSpec(from, OptionalLong.empty(), 0, false, SimulatedReader.drawConsistency(prng));
+            Freshness freshness = Freshness.of(SimulatedReader.drawConsistency(prng))
+                    .withCommitted(oracle.transactions().isPresent());
+            ReadSpec spec = new ReadSpec(from, OptionalLong.empty(), 0, false, freshness);
             api.read(partition.name(), spec, this).ifOkOrElse(opened -> session = opened, this::onRefused);
         }
 

@@ -7,6 +7,7 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
+import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.check.TableOracle;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
@@ -20,6 +21,7 @@ final class ValueReader {
     private static final int PAUSE_MILLIS_MAX = 120;
 
     private final SimulatedPartition partition;
+    private final GroupOracle oracle;
     private final TableOracle table;
     private final Clients clients;
     private final Prng prng;
@@ -27,7 +29,8 @@ final class ValueReader {
 
     ValueReader(SimulatedPartition partition, Clients clients, Prng prng, BooleanSupplier finished) {
         this.partition = partition;
-        this.table = clients.checker().oracle(partition.groupId()).table().orElseThrow();
+        this.oracle = clients.checker().oracle(partition.groupId());
+        this.table = oracle.table().orElseThrow();
         this.clients = clients;
         this.prng = prng;
         this.finished = finished;
@@ -39,8 +42,8 @@ final class ValueReader {
         }
         byte[] key = TableOracle.key(prng.nextInt(table.keys()));
         ReadConsistency consistency = SimulatedReader.drawConsistency(prng);
-        long leastOffset =
-                consistency.isLinearizable() ? clients.checker().history().acknowledgedUpTo(partition.groupId()) : 0;
+        long acknowledged = clients.checker().history().acknowledgedUpTo(partition.groupId());
+        long leastOffset = consistency.isLinearizable() ? Math.min(acknowledged, oracle.stableOffset()) : 0;
         clients.connect(0, prng)
                 .<LatestValue>ask(
                         Actions.read(partition.name().topic()),
@@ -55,6 +58,11 @@ final class ValueReader {
                 .isPresent()) {
             clients.sightings().met(RareState.VALUE_FOUND_IN_BASE);
         }
+        clients.verdict()
+                .require(
+                        value.nextOffset() <= Math.max(oracle.stableOffset(), oracle.lowWatermark()),
+                        Invariant.ONLY_COMMITTED_IS_READ,
+                        () -> "only the offsets below " + oracle.stableOffset() + " are stable, not those of " + value);
         clients.verdict().judge(() -> table.checkValue(key, leastOffset, value));
     }
 

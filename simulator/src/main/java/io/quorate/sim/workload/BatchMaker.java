@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.workload;
 
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.check.ClientHistory;
@@ -23,13 +24,14 @@ public final class BatchMaker {
 
     private final String writer;
     private final long groupId;
-    private final long producerId;
     private final ClientHistory history;
     /** 0 if records have no keys. */
     private final int keys;
 
     private final WorkloadOptions options;
     private final Prng prng;
+    private long producerId;
+    private int epoch;
     private long nextSequence;
 
     /** Numbers the records. Unlike a sequence, a number is never used again. */
@@ -45,6 +47,15 @@ public final class BatchMaker {
         this.keys = checker.keysOf(groupId);
         this.options = options;
         this.prng = prng;
+    }
+
+    /** The sequences begin again if the id or the epoch is another one. */
+    public void writeAs(ProducerEpoch producer) {
+        if (producer.id() != producerId || producer.epoch() != epoch) {
+            producerId = producer.id();
+            epoch = producer.epoch();
+            nextSequence = 0;
+        }
     }
 
     public SentBatch next(long timestampMillis) {
@@ -64,10 +75,10 @@ public final class BatchMaker {
                 version2.append(timestampMillis, key, value);
             }
         }
-        byte[] bytes = (deletes ? version2 : builder).build(producerId, 0, producerId == 0 ? 0 : nextSequence);
+        byte[] bytes = (deletes ? version2 : builder).build(producerId, epoch, producerId == 0 ? 0 : nextSequence);
         SentBatch batch = history.create(writer, groupId, Payload.wrap(bytes), producerId, nextSequence, records);
         if (producerId > 0) {
-            history.addVersion2(batch, Payload.wrap(deletes ? bytes : version2.build(producerId, 0, nextSequence)));
+            history.addVersion2(batch, Payload.wrap(deletes ? bytes : version2.build(producerId, epoch, nextSequence)));
         }
         nextSequence += records;
         return batch;

@@ -14,6 +14,7 @@ import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ public final class TopicChurn {
     private final int replicationFactor;
     private final Clients clients;
     private final Prng prng;
+    private final Consumer<SimulatedPartition> onPartition;
     private final List<PlainWriter> writers = new ArrayList<>();
     private final List<SimulatedReader> readers = new ArrayList<>();
     private int created;
@@ -42,11 +44,12 @@ public final class TopicChurn {
     private @Nullable ClientPort port;
     private String lastAnswer = "none";
 
-    TopicChurn(int replicationFactor, Clients clients, Prng prng) {
+    TopicChurn(int replicationFactor, Clients clients, Prng prng, Consumer<SimulatedPartition> onPartition) {
         // A single replica commits without peers. So only the node's own checks keep it from serving a deleted topic.
         this.replicationFactor = prng.nextInt(2) == 0 ? 1 : replicationFactor;
         this.clients = clients;
         this.prng = prng;
+        this.onPartition = onPartition;
     }
 
     void start() {
@@ -84,6 +87,7 @@ public final class TopicChurn {
     }
 
     private void startClients(SimulatedPartition partition) {
+        onPartition.accept(partition);
         String name = TOPIC + "-" + created + "/" + partition.name().partition();
         PlainWriter writer = new PlainWriter(name + "-w", partition, clients, prng.split());
         writers.add(writer);

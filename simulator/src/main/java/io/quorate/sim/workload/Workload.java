@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 /** Starts and stops all clients of a run. They create topics during the faults, then write and read them. */
 public final class Workload {
     private static final int FIRST_TOPIC_MILLIS_MAX = 1_500;
+    private static final int LOOK_MILLIS = 50;
 
     private final SimulationOptions options;
     private final Clients clients;
@@ -54,6 +55,14 @@ public final class Workload {
 
         void checkAgain();
 
+        /** A partition is created. It may be one of {@link TopicChurn}. */
+        default void onPartition(SimulatedPartition partition) {}
+
+        /** Whether these clients may still append to the usual partitions. */
+        default boolean isWriting() {
+            return false;
+        }
+
         List<String> unfinished();
     }
 
@@ -70,7 +79,7 @@ public final class Workload {
         this.options = options;
         this.clients = clients;
         this.prng = prng;
-        this.churn = new TopicChurn(options.replicationFactor(), clients, prng.split());
+        this.churn = new TopicChurn(options.replicationFactor(), clients, prng.split(), this::announce);
         this.session = new SessionReader(clients, prng.split());
     }
 
@@ -155,7 +164,12 @@ public final class Workload {
     public void use(TopicPartition name) {
         SimulatedPartition partition = new SimulatedPartition(name);
         partitions.add(partition);
+        announce(partition);
         startClients(partition);
+    }
+
+    private void announce(SimulatedPartition partition) {
+        additions.forEach(addition -> addition.onPartition(partition));
     }
 
     /** An operator who removes nodes counts on the number of replicas that the run began with. */
@@ -226,6 +240,24 @@ public final class Workload {
         }
     }
 
+    /** Shows the Raft groups of an internal topic to the checkers. The cluster creates it, so no client is told them. */
+    public void awaitCoordinators(String topic) {
+        clients.internalTopic(topic)
+                .ifPresentOrElse(
+                        found -> found.partitions().forEach(view -> onCoordinator(topic, view)),
+                        () -> clients.after(LOOK_MILLIS, "coordinators-wanted", () -> awaitCoordinators(topic)));
+    }
+
+    private void onCoordinator(String topic, PartitionView view) {
+        clients.checker()
+                .onCoordinator(
+                        view.groupId(),
+                        view.replicas().stream().map(NodeId::new).toList());
+        keepMoving(
+                new SimulatedPartition(new TopicPartition(topic, view.partition(), view.groupId())),
+                view.replicas().size());
+    }
+
     /** Adds a {@link Mover} to the partition, if this run has moves. */
     public void keepMoving(SimulatedPartition partition, int replicas) {
         if (!finished && options.workload().moveMillis() > 0 && options.nodes() > replicas) {
@@ -292,7 +324,7 @@ public final class Workload {
     }
 
     public boolean writersAndOperatorsAreDone() {
-        return unfinishedWritersAndOperators().isEmpty();
+        return unfinishedWritersAndOperators().isEmpty() && additions.stream().noneMatch(Addition::isWriting);
     }
 
     private List<String> unfinishedWritersAndOperators() {
