@@ -15,6 +15,8 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
@@ -35,9 +37,12 @@ import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
@@ -49,6 +54,7 @@ import org.apache.kafka.common.message.ListConfigResourcesRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -56,6 +62,7 @@ import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -73,6 +80,7 @@ public final class ApiRights {
 
     private static final String TOPIC = "orders";
     private static final String GROUP = "shop";
+    private static final String TRANSACTION = "pay";
     private static final byte ANY = 1;
     private static final byte TOPIC_RESOURCE = 2;
     private static final byte BROKER_RESOURCE = 4;
@@ -85,6 +93,11 @@ public final class ApiRights {
     public record Row(List<String> rights, String when, IntFunction<ApiMessage> sample) {
         public ApiMessageType api() {
             return ApiMessageType.fromApiKey(sample.apply(0).apiKey());
+        }
+
+        /** Version 0 of FindCoordinator finds only groups. */
+        boolean existsIn(int version) {
+            return version > 0 || !(sample.apply(0) instanceof FindCoordinatorRequestData find && find.keyType() != 0);
         }
 
         @Override
@@ -104,6 +117,7 @@ public final class ApiRights {
         all.addTopics();
         all.addMembers();
         all.addOffsets(id);
+        all.addTransactions(id);
         all.addSettings();
         all.addPlacements();
         all.addSecurity();
@@ -301,6 +315,62 @@ public final class ApiRights {
                         .setName(topic)
                         .setTopicId(id)
                         .setPartitions(List.of(new OffsetCommitRequestData.OffsetCommitRequestPartition()))));
+    }
+
+    private void addTransactions(Uuid id) {
+        add(
+                "describe transaction pay",
+                "of a transaction",
+                version -> version < 4
+                        ? new FindCoordinatorRequestData().setKeyType((byte) 1).setKey(TRANSACTION)
+                        : new FindCoordinatorRequestData()
+                                .setKeyType((byte) 1)
+                                .setCoordinatorKeys(List.of(TRANSACTION)));
+        add(
+                "write transaction pay",
+                "with a transactional id",
+                new InitProducerIdRequestData().setTransactionalId(TRANSACTION).setTransactionTimeoutMs(60_000));
+        AddPartitionsToTxnRequestData enlist =
+                new AddPartitionsToTxnRequestData().setV3AndBelowTransactionalId(TRANSACTION);
+        enlist.v3AndBelowTopics()
+                .add(new AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic()
+                        .setName(TOPIC)
+                        .setPartitions(List.of(0)));
+        add("write transaction pay, write topic orders", enlist);
+        add("write transaction pay, write topic orders", "in a transaction", version -> {
+            ProduceRequestData request = produce(TOPIC, id).setTransactionalId(TRANSACTION);
+            request.topicData().forEach(topic -> topic.partitionData()
+                    .get(0)
+                    .setRecords(MemoryRecords.withTransactionalRecords(
+                            Compression.NONE, 7, (short) 0, 0, new SimpleRecord(1, new byte[1]))));
+            return request;
+        });
+        add(
+                "write transaction pay, read group shop",
+                new AddOffsetsToTxnRequestData().setTransactionalId(TRANSACTION).setGroupId(GROUP));
+        add("write transaction pay", new EndTxnRequestData().setTransactionalId(TRANSACTION));
+        add("login", new ListTransactionsRequestData());
+        add(
+                "describe transaction pay",
+                new DescribeTransactionsRequestData().setTransactionalIds(List.of(TRANSACTION)));
+        DescribeProducersRequestData producers = new DescribeProducersRequestData();
+        producers
+                .topics()
+                .add(new DescribeProducersRequestData.TopicRequest()
+                        .setName(TOPIC)
+                        .setPartitionIndexes(List.of(0)));
+        add("read topic orders", producers);
+        add("alter cluster", abortMarker(TOPIC, 7, (short) 0));
+    }
+
+    static WriteTxnMarkersRequestData abortMarker(String topic, long producerId, short epoch) {
+        return new WriteTxnMarkersRequestData()
+                .setMarkers(List.of(new WriteTxnMarkersRequestData.WritableTxnMarker()
+                        .setProducerId(producerId)
+                        .setProducerEpoch(epoch)
+                        .setTopics(List.of(new WriteTxnMarkersRequestData.WritableTxnMarkerTopic()
+                                .setName(topic)
+                                .setPartitionIndexes(List.of(0))))));
     }
 
     private void addSettings() {

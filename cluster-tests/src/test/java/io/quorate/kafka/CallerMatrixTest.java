@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -36,13 +37,20 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -63,10 +71,13 @@ class CallerMatrixTest {
     private static final int REFUSALS_AT_ONCE = 16;
 
     private static final Set<Errors> DENIALS = Set.of(
-            Errors.TOPIC_AUTHORIZATION_FAILED, Errors.GROUP_AUTHORIZATION_FAILED, Errors.CLUSTER_AUTHORIZATION_FAILED);
+            Errors.TOPIC_AUTHORIZATION_FAILED,
+            Errors.GROUP_AUTHORIZATION_FAILED,
+            Errors.CLUSTER_AUTHORIZATION_FAILED,
+            Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
 
     /** Responses have their errors at many depths. Their text shows them all. */
-    private static final Pattern ERROR = Pattern.compile("errorCode=(-?\\d+)");
+    private static final Pattern ERROR = Pattern.compile("[eE]rrorCode=(-?\\d+)");
 
     /** One connection for each set of rights. */
     private static final Map<List<String>, RawClient> USERS = new LinkedHashMap<>();
@@ -145,7 +156,7 @@ class CallerMatrixTest {
                         stranger.send(row.sample().apply(newestOf(row.api())), newestOf(row.api()));
                         assertTrue(stranger.isClosedByNode(), "a caller without a login gets no answer");
                     }
-                    for (int version : admin.versionsOf(row.api())) {
+                    for (int version : versionsOf(row)) {
                         for (String missing : row.rights()) {
                             List<String> others = row.rights().stream()
                                     .filter(right -> !right.equals(missing))
@@ -207,11 +218,40 @@ class CallerMatrixTest {
     }
 
     @Test
+    @DisplayName("hides the names and topics of transactions, and records an operator's abort with the name")
+    void transactions() {
+        create("ledger");
+        InitProducerIdRequestData init = new InitProducerIdRequestData().setTransactionTimeoutMs(600_000);
+        ask(admin, init.setTransactionalId("secret"));
+        var given = (InitProducerIdResponseData) ask(admin, init.setTransactionalId("shown"));
+        for (String topic : List.of("ledger", "secret")) {
+            MemoryRecords batch = MemoryRecords.withTransactionalRecords(
+                    Compression.NONE, given.producerId(), given.producerEpoch(), 0, new SimpleRecord(1, new byte[1]));
+            ProduceRequestData request = Produces.request(topic, batch).setTransactionalId("shown");
+            assertEquals(Set.of(), errorsIn(admin.call(request, Produces.BY_NAME, ApiMessage.class)));
+        }
+        RawClient gil = user(List.of("describe transaction shown", "describe topic ledger"));
+
+        for (ApiMessage question : List.of(
+                new ListTransactionsRequestData(),
+                new DescribeTransactionsRequestData().setTransactionalIds(List.of("shown")))) {
+            assertTrue(ask(admin, question).toString().contains("secret"), question.toString());
+            String seen = ask(gil, question).toString();
+            assertTrue(seen.contains("Ongoing") && !seen.contains("secret"), seen);
+        }
+
+        assertEquals(
+                Set.of(),
+                errorsIn(ask(admin, ApiRights.abortMarker("ledger", given.producerId(), given.producerEpoch()))));
+        kafka.awaitAudit("AbortTransaction", "shown", "\"admin\"");
+    }
+
+    @Test
     @DisplayName("refuses a hidden topic like a missing one, and does not tell the name that belongs to an id")
     void hidesExistence() {
         RawClient ben = user(List.of("all group shop"));
         for (Row row : rows.stream().filter(row -> !row.rights().isEmpty()).toList()) {
-            int version = admin.versionsOf(row.api())[0];
+            int version = versionsOf(row)[0];
             assertEquals(
                     answerAbout("secret", ben, row, version),
                     answerAbout("absent", ben, row, version).replace("absent", "secret"),
@@ -341,6 +381,10 @@ class CallerMatrixTest {
         return admin.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class).apiKeys().stream()
                 .map(api -> ApiMessageType.fromApiKey(api.apiKey()))
                 .toList();
+    }
+
+    private static int[] versionsOf(Row row) {
+        return Arrays.stream(admin.versionsOf(row.api())).filter(row::existsIn).toArray();
     }
 
     private static int newestOf(ApiMessageType api) {

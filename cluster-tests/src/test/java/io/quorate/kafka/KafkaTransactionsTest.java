@@ -20,7 +20,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
+import org.apache.kafka.clients.admin.AbortTransactionSpec;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
+import org.apache.kafka.clients.admin.ProducerState;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -40,6 +48,8 @@ import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
@@ -244,6 +254,56 @@ class KafkaTransactionsTest {
         FetchRequestData next =
                 new FetchRequestData().setSessionId(full.sessionId()).setSessionEpoch(1);
         assertEquals(1, only(RawFetch.call(client, next)).lastStableOffset());
+    }
+
+    @Test
+    @DisplayName("is found by Kafka's admin client, whose abort in one partition ends it in all")
+    void tools() throws Exception {
+        TopicPartition first = new TopicPartition(name, 0);
+        TopicPartition second = new TopicPartition(name, 1);
+        try (KafkaProducer<String, String> producer = producer(LONG_MILLIS);
+                Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.kafkaAddress()))) {
+            send(producer, "open");
+
+            ProducerState found = admin.describeProducers(List.of(second))
+                    .partitionResult(second)
+                    .get()
+                    .activeProducers()
+                    .get(0);
+            ListTransactionsOptions open = new ListTransactionsOptions()
+                    .filterProducerIds(List.of(found.producerId()))
+                    .filterStates(List.of(TransactionState.ONGOING));
+            assertEquals(OptionalLong.of(0), found.currentTransactionStartOffset());
+            assertEquals(
+                    List.of(new TransactionListing(name, found.producerId(), TransactionState.ONGOING)),
+                    List.copyOf(admin.listTransactions(open).all().get()));
+            assertEquals(
+                    Set.of(first, second),
+                    admin.describeTransactions(List.of(name))
+                            .description(name)
+                            .get()
+                            .topicPartitions());
+            WriteTxnMarkersRequestData commit =
+                    ApiRights.abortMarker(name, found.producerId(), (short) found.producerEpoch());
+            commit.markers().get(0).setTransactionResult(true);
+            assertTrue(client.call(commit, 1, ApiMessage.class)
+                    .toString()
+                    .contains("errorCode=" + Errors.INVALID_REQUEST.code()));
+
+            admin.abortTransaction(
+                            new AbortTransactionSpec(second, found.producerId(), (short) found.producerEpoch(), 0))
+                    .all()
+                    .get();
+
+            assertEquals(List.of(), readTo(1, "read_committed"));
+            assertEquals(
+                    List.of(), List.copyOf(admin.listTransactions(open).all().get()));
+            assertThrows(KafkaException.class, producer::commitTransaction);
+            producer.abortTransaction();
+            send(producer, "next");
+            producer.commitTransaction();
+        }
+        assertEquals(List.of("next"), readTo(2, "read_committed"));
     }
 
     private KafkaProducer<String, String> producer(int timeoutMillis) {

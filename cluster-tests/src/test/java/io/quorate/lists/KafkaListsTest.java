@@ -93,6 +93,11 @@ class KafkaListsTest {
                         "subscribed_topic_names",
                         TOPIC));
         row(ApiMessageType.CONSUMER_GROUP_DESCRIBE, 10_000, Map.of("group_ids", GROUP));
+        row(ApiMessageType.ADD_PARTITIONS_TO_TXN, NO_LIMIT, Map.of("v3_and_below_transactional_id", "pay"));
+        row(ApiMessageType.LIST_TRANSACTIONS, NO_LIMIT, Map.of());
+        row(ApiMessageType.DESCRIBE_TRANSACTIONS, NO_LIMIT, Map.of("transactional_ids", "pay"));
+        row(ApiMessageType.DESCRIBE_PRODUCERS, NO_LIMIT, Map.of());
+        row(ApiMessageType.WRITE_TXN_MARKERS, NO_LIMIT, Map.of());
         row(ApiMessageType.DESCRIBE_CONFIGS, NO_LIMIT, Map.of("include_synonyms", true, "include_documentation", true));
         row(ApiMessageType.LIST_CONFIG_RESOURCES, NO_LIMIT, Map.of("resource_types", (byte) 2));
         row(ApiMessageType.ALTER_CONFIGS, NO_LIMIT, Map.of("name", "retention.ms", "value", "1000"));

@@ -39,7 +39,8 @@ final class InitProducerId {
 
     private static void takeName(Request<InitProducerIdRequestData> request, String name) {
         InitProducerIdRequestData body = request.body();
-        Optional<ProducerEpoch> current = body.producerId() == -1
+        // The protocol has -1 for none, but @platformatic/kafka sends 0. No producer has that id.
+        Optional<ProducerEpoch> current = body.producerId() <= 0
                 ? Optional.empty()
                 : Optional.of(new ProducerEpoch(body.producerId(), body.producerEpoch()));
         String user = request.caller().user().orElse("");

@@ -3,6 +3,7 @@ package io.quorate.kafka.transactions;
 
 import io.quorate.kafka.wire.KeyedRows;
 import io.quorate.kafka.wire.Request;
+import io.quorate.kafka.wire.Steps;
 import io.quorate.kafka.wire.TransactionErrors;
 import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.TopicPartition;
@@ -47,19 +48,22 @@ final class ProducerRequests {
                                         partitions,
                                         request.connection().identity(),
                                         answer)),
-                result -> result.ifOkOrElse(
-                        enlisted -> request.answer(answerFor(body, topic -> Errors.NONE)),
-                        refusal -> TransactionErrors.refuse(
-                                request,
-                                refusal,
-                                // Clients report each topic with this error as a forbidden one.
-                                error -> answerFor(
-                                        body,
-                                        topic -> error == Errors.TOPIC_AUTHORIZATION_FAILED
-                                                        && !topic.equals(refusal.metadata()
-                                                                .get("name"))
-                                                ? Errors.OPERATION_NOT_ATTEMPTED
-                                                : error))));
+                result -> Steps.apart(
+                        request,
+                        () -> result.ifOkOrElse(
+                                enlisted -> request.answer(answerFor(body, topic -> Errors.NONE)),
+                                refusal -> TransactionErrors.refuse(
+                                        request,
+                                        refusal,
+                                        // Clients report each topic with this error as a forbidden one.
+                                        error -> answerFor(
+                                                body,
+                                                topic -> error == Errors.TOPIC_AUTHORIZATION_FAILED
+                                                                && !topic.equals(
+                                                                        refusal.metadata()
+                                                                                .get("name"))
+                                                        ? Errors.OPERATION_NOT_ATTEMPTED
+                                                        : error)))));
     }
 
     private static AddPartitionsToTxnResponseData answerFor(

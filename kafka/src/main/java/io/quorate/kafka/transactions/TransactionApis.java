@@ -6,7 +6,11 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.protocol.port.Protocol;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 
 /** Lists the APIs that only transactions use. */
 public final class TransactionApis {
@@ -17,6 +21,11 @@ public final class TransactionApis {
         apis.add(AddPartitionsToTxnRequestData.class, 0, 3, ProducerRequests::addPartitions);
         apis.add(AddOffsetsToTxnRequestData.class, 0, 4, ProducerRequests::addOffsets);
         apis.add(EndTxnRequestData.class, 0, 5, ProducerRequests::end);
+        // Version 2 adds a regular expression for the names.
+        apis.add(ListTransactionsRequestData.class, 0, 1, Descriptions::list);
+        apis.add(DescribeTransactionsRequestData.class, 0, 0, Descriptions::describe);
+        apis.add(DescribeProducersRequestData.class, 0, 0, PartitionProducers::describe);
+        apis.add(WriteTxnMarkersRequestData.class, 1, 2, PartitionProducers::abort);
         apis.addFeature("transaction.version", 2, () -> host.door().has(Feature.TRANSACTIONS));
     }
 }

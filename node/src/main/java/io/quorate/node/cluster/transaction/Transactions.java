@@ -33,6 +33,7 @@ import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.replication.transaction.TransactionCoordinators;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -145,9 +146,16 @@ public final class Transactions implements TransactionApi {
     }
 
     private Result<List<Long>> resolve(List<TopicPartition> partitions) {
-        return Result.all(partitions.stream()
-                .map(partition -> catalog.resolve(partition).map(TopicPartition::groupId))
-                .toList());
+        // It stops at the first refusal, because thousands of them would hold the loop.
+        List<Long> groupIds = new ArrayList<>(partitions.size());
+        for (TopicPartition partition : partitions) {
+            Result<TopicPartition> found = catalog.resolve(partition);
+            if (found instanceof Result.Refused<TopicPartition> refused) {
+                return new Result.Refused<>(refused.refusal());
+            }
+            groupIds.add(((Result.Ok<TopicPartition>) found).value().groupId());
+        }
+        return new Result.Ok<>(groupIds);
     }
 
     @Override
