@@ -207,6 +207,20 @@ tests:
         eval_time: 125m
         exp_samples: [{ labels: '{job="quorate", topic="users"}', value: 1 }]
 
+  # One transaction stays open while its partition's leader moves. Another topic always has a young one.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_topic_oldest_transaction_seconds{job="quorate", instance="a", topic="held"}', values: 0+60x16 stale }
+      - { series: 'quorate_topic_oldest_transaction_seconds{job="quorate", instance="b", topic="held"}', values: _x17 1020+60x3 stale }
+      - { series: 'quorate_topic_oldest_transaction_seconds{job="quorate", instance="a", topic="busy"}', values: 300x30 }
+    alert_rule_test:
+      - { alertname: QuorateTransactionHoldsReadersBack, eval_time: 15m, exp_alerts: [] }
+      - { alertname: QuorateTransactionHoldsReadersBack, eval_time: 22m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, topic) (ALERTS{alertname="QuorateTransactionHoldsReadersBack", alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{ labels: '{job="quorate", topic="held"}', value: 1 }]
+
   # Records without a key count only while they grow from one day to the next.
   - interval: 1m
     input_series:

@@ -139,6 +139,16 @@ groups:
 
   - name: quorate-speed
     rules:
+      # Raise the threshold if a job's checkpoints are further apart.
+      - alert: QuorateTransactionHoldsReadersBack
+        expr: max by (job, topic) (quorate_topic_oldest_transaction_seconds) > 900
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A transaction has been open in the topic {{ $labels.topic }} of {{ $labels.job }} for more than 15 minutes.
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-transaction-holds-readers-back
+          console: /console/#/topics/{{ $labels.topic }}
+
       - alert: QuorateSlowFlushes
         expr: histogram_quantile(0.99, rate(quorate_flush_seconds_bucket[5m])) > 0.5
         for: 10m

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.topic;
 
+import io.quorate.node.cluster.diagnosis.TransactionDiagnosis;
+import java.util.stream.Stream;
+import java.util.Comparator;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
 import io.quorate.client.Admin.TopicInfo;
@@ -48,7 +51,16 @@ record CompactionReport(TopicInfo topic, Map<Integer, PartitionSummary> summarie
                 : CompactionDiagnosis.whyNotSmaller(summaries.values().stream()
                         .map(PartitionSummary::getCompaction)
                         .reduce(CompactionProgress.getDefaultInstance(), CompactionDiagnosis::sum));
-        return findings.stream()
+        Stream<Finding> held = summaries.values().stream()
+                .filter(summary -> summary.hasCompaction()
+                        && TransactionDiagnosis.holdsBack(summary.getOldestTransaction(), summary.getHighWatermark()))
+                .max(Comparator.comparingLong(summary -> summary.getOldestTransaction().getOpenMs()))
+                .map(summary -> TransactionDiagnosis.finding(
+                        summary.getOldestTransaction(),
+                        "the compaction of " + topic.name() + "/" + summary.getPartition(),
+                        List.of()))
+                .stream();
+        return Stream.concat(findings.stream(), held)
                 .map(finding -> finding.sentence() + (finding.next().isEmpty() ? "" : "; " + finding.next()))
                 .toList();
     }

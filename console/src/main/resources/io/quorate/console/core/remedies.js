@@ -5,6 +5,7 @@ const HARMLESS = [
   'acl add', 'acl check', 'acl list', 'cluster status', 'dev heal', 'dev restart', 'dev resume', 'events', 'explain', 'group describe',
   'log dump', 'log inspect', 'log verify', 'node add', 'node can-stop', 'node drain', 'node list', 'node undrain', 'read', 'rebalance',
   'recover --help', 'recover inspect', 'security status', 'support bundle', 'topic create', 'topic describe', 'topic list',
+  'transaction describe',
 ];
 
 /** The others stay in their sentence, which says what they cost. @param {string} remedy with its commands between backticks */
@@ -26,6 +27,7 @@ const SECTIONS = {
   'docs/guides/troubleshooting.md#an-upgrade-is-unfinished': ['upgrade-waits', 'builds-differ', 'release-too-old'],
   'docs/guides/troubleshooting.md#a-consumer-group-falls-behind': ['no-members', 'member-silent', 'member-idle', 'member-not-committing'],
   'docs/guides/troubleshooting.md#a-compacted-topic-does-not-shrink': ['compaction-off', 'compaction-waits', 'records-not-compactable'],
+  'docs/guides/troubleshooting.md#a-transaction-holds-readers-back': ['transaction-open'],
   'docs/guides/operations.md#change-the-number-of-replicas': ['single-copy'],
   'docs/guides/zones.md#see-whether-a-zone-may-fail': ['zone-needed', 'node-without-zone'],
 };

@@ -49,9 +49,10 @@ export function partitionScreen(topic, partition) {
 }
 
 /** @param {Api['PartitionSummary']} summary */
-const numbers = ({leaderId, generation, lowWatermark, highWatermark, bytes: size, appendRecordsPerSecond, appendBytesPerSecond}) => figures([
+const numbers = ({leaderId, generation, lowWatermark, highWatermark, oldestTransaction, bytes: size, appendRecordsPerSecond, appendBytesPerSecond}) => figures([
   {label: 'Leader', value: leaderId ? `Node ${leaderId}` : 'None', tone: leaderId ? undefined : 'bad', note: `generation ${generation}`},
   {label: 'Records', value: highWatermark && lowWatermark ? count(BigInt(highWatermark) - BigInt(lowWatermark)) : none, note: lowWatermark && `from offset ${count(lowWatermark)}`},
+  ...(oldestTransaction ? [{label: 'Stable offset', value: count(oldestTransaction.stableOffset), note: plural(oldestTransaction.openTransactions, 'open transaction')}] : []),
   {label: 'Size', value: size ? bytes(size) : none, note: 'of one replica'},
   {label: 'Records/s', value: about(appendRecordsPerSecond), note: `${bytes(appendBytesPerSecond)}/s`},
 ]);
@@ -88,10 +89,10 @@ function lag(replica) {
 }
 
 /** @param {Api['PartitionSummary']} summary */
-function diagnosis({topic, partition, health: now, leaderId, generation}) {
+function diagnosis({topic, partition, health: now, leaderId, generation, oldestTransaction}) {
   const ask = (/** @type {number} */ everyMs) => query('GET /v1/explain', {topic, partition}, {everyMs});
   const said = ask(10_000).data?.explanations[0];
-  const settled = said?.health === 'HEALTH_HEALTHY' && now === said.health && said.sentence.includes(`node ${leaderId} in generation ${generation}`);
+  const settled = !oldestTransaction && said?.findings.every(({cause}) => cause !== 'transaction-open') && said.health === 'HEALTH_HEALTHY' && now === said.health && said.sentence.includes(`node ${leaderId} in generation ${generation}`);
   const source = ask(settled ? 10_000 : 2_000);
   const body = loaded(source, ({explanations: [first]}) => first && html`
     ${explained(first)}

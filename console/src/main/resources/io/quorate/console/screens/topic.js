@@ -101,7 +101,7 @@ export function topicScreen(name) {
   return html`
     ${heading(name, {about: shape, actions})}
     <div class="panel">${loaded(measured, () => summary && numbers(summary))}</div>
-    ${summary && summary.health !== 'HEALTH_HEALTHY' ? diagnosis(name) : nothing}
+    ${summary && (summary.health !== 'HEALTH_HEALTHY' || summary.heldBackPartitions > 0) ? diagnosis(name) : nothing}
     ${summary ? compactionPanel(summary) : nothing}
     ${topic && lagsOf(topic.settings) ? keyLookup(topic) : nothing}
     ${partitionList('Partitions', {topic: name})}

@@ -114,21 +114,25 @@ public record ClusterView(
     }
 
     public ClusterView with(SecurityView other) {
-        return with(other, warnings);
+        return with(localGroups, other, warnings);
     }
 
     public ClusterView withWarnings(List<String> others) {
-        return with(security, others);
+        return with(localGroups, security, others);
     }
 
-    private ClusterView with(SecurityView otherSecurity, List<String> otherWarnings) {
+    public ClusterView withLocalGroups(List<GroupView> others) {
+        return with(others, security, warnings);
+    }
+
+    private ClusterView with(List<GroupView> otherGroups, SecurityView otherSecurity, List<String> otherWarnings) {
         return new ClusterView(
                 clusterId,
                 nodeId,
                 nodes,
                 metadata,
                 topics,
-                localGroups,
+                otherGroups,
                 disk,
                 scrub,
                 maxBatchBytes,
@@ -396,6 +400,20 @@ public record ClusterView(
     }
 
     /**
+     * The oldest open transaction of a partition.
+     *
+     * @param name empty if the caller may not describe it
+     * @param beganMillis when it came to the partition, by the cluster's clock
+     * @param openMillis the time since then
+     * @param open the transactions that are open in the partition, including this one
+     */
+    public record TransactionView(String name, long stableOffset, long beganMillis, long openMillis, int open) {
+        public TransactionView withoutName() {
+            return new TransactionView("", stableOffset, beganMillis, openMillis, open);
+        }
+    }
+
+    /**
      * One replica on this node.
      *
      * @param topic empty for the metadata group
@@ -421,7 +439,8 @@ public record ClusterView(
             long appliedIndex,
             List<FollowerView> followers,
             long uncommittedMillis,
-            Optional<CompactionStatus> compaction) {
+            Optional<CompactionStatus> compaction,
+            Optional<TransactionView> oldestTransaction) {
         public GroupView {
             voters = List.copyOf(voters);
             followers = List.copyOf(followers);
@@ -456,22 +475,27 @@ public record ClusterView(
                     0,
                     List.of(),
                     0,
+                    Optional.empty(),
                     Optional.empty());
         }
 
         public GroupView withCompaction(CompactionStatus status) {
-            return with(leaderId, followers, Optional.of(status));
+            return with(leaderId, followers, Optional.of(status), oldestTransaction);
+        }
+
+        public GroupView withOldestTransaction(TransactionView oldest) {
+            return with(leaderId, followers, compaction, Optional.of(oldest));
         }
 
         public GroupView withFollowers(List<FollowerView> those) {
-            return with(leaderId, those, compaction);
+            return with(leaderId, those, compaction, oldestTransaction);
         }
 
         public GroupView withoutLeader() {
-            return with(0, followers, compaction);
+            return with(0, followers, compaction, oldestTransaction);
         }
 
-        private GroupView with(int leader, List<FollowerView> those, Optional<CompactionStatus> status) {
+        private GroupView with(int leader, List<FollowerView> those, Optional<CompactionStatus> status, Optional<TransactionView> oldest) {
             return new GroupView(
                     groupId,
                     topic,
@@ -488,7 +512,8 @@ public record ClusterView(
                     appliedIndex,
                     those,
                     uncommittedMillis,
-                    status);
+                    status,
+                    oldest);
         }
     }
 }

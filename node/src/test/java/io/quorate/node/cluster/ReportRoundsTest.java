@@ -40,6 +40,11 @@ class ReportRoundsTest {
         }
 
         @Override
+        public boolean transaction(String name) {
+            return true;
+        }
+
+        @Override
         public List<String> groups(List<String> all) {
             return all;
         }

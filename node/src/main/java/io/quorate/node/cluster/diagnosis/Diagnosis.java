@@ -77,7 +77,10 @@ final class Diagnosis {
         }
         group.replicas().forEach(new ReplicaDiagnosis(partition, findings)::addReplica);
         PendingReplicas.add(evidence.cluster(), group, placement, findings);
-        evidence.topic(group.topic()).ifPresent(topic -> CompactionDiagnosis.add(topic, partition, findings));
+        evidence.topic(group.topic()).ifPresent(topic -> {
+            TransactionDiagnosis.add(partition, CompactionDiagnosis.settingsOf(topic).isCompacted(), findings);
+            CompactionDiagnosis.add(topic, partition, findings);
+        });
         addRegistry();
         addRefusals();
         String sum = findings.isWell() ? ": " + allIsWell() : "";

@@ -69,6 +69,8 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         COMPACTION_WAITS,
         /** Records without a key, or batches that cannot be decoded. */
         RECORDS_NOT_COMPACTABLE,
+        /** Records wait behind a transaction that has been open for some seconds. */
+        TRANSACTION_OPEN,
         REGISTRY_WITHOUT_LEADER,
         REQUESTS_REFUSED,
         CLOCK_DIFFERS,

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.diagnosis;
 
+import io.quorate.v1.OldestTransaction;
+import java.util.Comparator;
+import java.util.TreeMap;
+import java.util.Map;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Finding.Severity;
@@ -26,6 +30,7 @@ public final class GroupDiagnosis {
 
     private static final int MAX_EVIDENCE = 8;
 
+    private final Evidence evidence;
     private final DescribeGroupResponse group;
     private final String name;
     private final Predicate<GroupPartition> hasOldRecords;
@@ -33,7 +38,8 @@ public final class GroupDiagnosis {
     private final Findings findings = new Findings();
 
     private GroupDiagnosis(
-            DescribeGroupResponse group, Predicate<GroupPartition> hasOldRecords, UnaryOperator<String> quote) {
+            Evidence evidence, DescribeGroupResponse group, Predicate<GroupPartition> hasOldRecords, UnaryOperator<String> quote) {
+        this.evidence = evidence;
         this.quote = quote;
         this.group = group;
         this.name = group.getGroup().getName();
@@ -52,7 +58,7 @@ public final class GroupDiagnosis {
             Predicate<GroupPartition> hasOldRecords,
             UnaryOperator<String> quote) {
         List<Explanation> all = new ArrayList<>();
-        all.add(new GroupDiagnosis(group, hasOldRecords, quote)
+        all.add(new GroupDiagnosis(evidence, group, hasOldRecords, quote)
                 .explain(history(evidence, group.getGroup().getName())));
         all.addAll(
                 unwell(evidence, GroupApi.TOPIC, OptionalInt.of(group.getGroup().getCoordinatorPartition())));
@@ -126,6 +132,7 @@ public final class GroupDiagnosis {
             addUnread();
         }
         group.getMembersList().forEach(this::addMember);
+        addTransactions();
         addOffsets();
         int members = group.getMembersList().size();
         long lag = group.getPartitionsList().stream()
@@ -237,6 +244,31 @@ public final class GroupDiagnosis {
                 "look at that process: it may be blocked, have paused the partition, or fail at the first unread record");
     }
 
+    private void addTransactions() {
+        Map<String, List<GroupPartition>> byName = new TreeMap<>();
+        for (GroupPartition at : group.getPartitionsList()) {
+            awaited(at).ifPresent(oldest -> byName.computeIfAbsent(oldest.getTransactionalId(), first -> new ArrayList<>()).add(at));
+        }
+        byName.values().stream()
+                .limit(MAX_EVIDENCE)
+                .forEach(held -> findings.add(TransactionDiagnosis.finding(
+                        evidence,
+                        held.stream()
+                                .flatMap(at -> awaited(at).stream())
+                                .max(Comparator.comparingLong(OldestTransaction::getOpenMs))
+                                .orElseThrow(),
+                        "the group's next records, if it reads only committed ones",
+                        facts(held))));
+    }
+
+    /** Empty unless the group has read all that is stable, and more records wait. */
+    private Optional<OldestTransaction> awaited(GroupPartition at) {
+        return !lags(at)
+                ? Optional.empty()
+                : TransactionDiagnosis.holding(evidence, at.getTopic(), at.getPartition())
+                        .filter(oldest -> at.getHighWatermark() - at.getLag() >= oldest.getStableOffset());
+    }
+
     private void addOffsets() {
         add(
                 where(at -> !at.hasLag()),
@@ -262,7 +294,7 @@ public final class GroupDiagnosis {
 
     private boolean isStuck(GroupPartition at) {
         boolean committedLately = at.hasCommitted() && at.getCommitTimeMs() + STUCK_AFTER.toMillis() > group.getNowMs();
-        return lags(at) && !committedLately && hasOldRecords.test(at);
+        return lags(at) && !committedLately && awaited(at).isEmpty() && hasOldRecords.test(at);
     }
 
     private static boolean lags(GroupPartition at) {

@@ -6,6 +6,8 @@
  * {@link io.quorate.node.cluster.diagnosis.ClusterSnapshot} first, which merges them, then
  * {@link io.quorate.node.cluster.diagnosis.ClusterDiagnosis}, {@link io.quorate.node.cluster.diagnosis.Evidence} and
  * {@link io.quorate.node.cluster.diagnosis.TopicDiagnosis}.
+ *
+ * <p>It has more than 25 classes because each kind of trouble has its own, and they share the evidence.
  */
 @NullMarked
 package io.quorate.node.cluster.diagnosis;

@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.inspection;
 
+import io.quorate.node.cluster.diagnosis.Finding;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.v1.Group;
+import java.util.stream.Collectors;
+import java.util.TreeSet;
+import java.util.Set;
 import com.google.gson.JsonPrimitive;
 import io.quorate.internal.v1.ReportRequest;
 import io.quorate.node.api.GroupApi;
@@ -30,6 +36,11 @@ public final class Explanations {
     private static final int RECENT_EVENTS = 1_000;
     private static final String HIDDEN = "a user who may describe the cluster sees why";
 
+    /** The page of a topic shows only the first. So a partition that a transaction holds back comes before others. */
+    private static final Comparator<Explanation> WORST_FIRST = Comparator.comparingInt(
+                    (Explanation found) -> -DiagnosisCodec.healthOf(found).getNumber())
+            .thenComparing(found -> found.findings().stream().noneMatch(each -> each.cause() == Finding.Cause.TRANSACTION_OPEN));
+
     private final Rounds rounds;
     private final GroupDetails groups;
 
@@ -49,8 +60,7 @@ public final class Explanations {
                                 request,
                                 sees,
                                 evidence -> TopicDiagnosis.of(evidence, topic, partition).stream()
-                                        .sorted(Comparator.comparingInt(found ->
-                                                -DiagnosisCodec.healthOf(found).getNumber()))
+                                        .sorted(WORST_FIRST)
                                         .toList(),
                                 answer));
     }
@@ -69,6 +79,9 @@ public final class Explanations {
                         group.value().getPartitionsList().stream()
                                 .filter(at -> !at.hasLag())
                                 .limit(MAX_EXPLANATIONS)
+                                .forEach(at -> suspects.add(new TopicPartition(at.getTopic(), at.getPartition())));
+                        group.value().getPartitionsList().stream()
+                                .filter(at -> measured.heldBack().contains(at.getGroupId()))
                                 .forEach(at -> suspects.add(new TopicPartition(at.getTopic(), at.getPartition())));
                     }
                     explain(
@@ -103,13 +116,18 @@ public final class Explanations {
         if (whole) {
             // Only events in memory: a node whose disk hangs must be able to answer, too.
             request.getEventsBuilder().setRecentOnly(true).setLimit(RECENT_EVENTS);
+            if (request.getReplicasList().stream().noneMatch(choice -> choice.getTopic().equals(TransactionApi.TOPIC))) {
+                // A transaction stays open while its coordinator has no leader.
+                request.addReplicasBuilder().setTopic(TransactionApi.TOPIC);
+            }
         }
         rounds.askAll(request, round -> {
+            Set<String> hidden = hiddenTransactions(round, sees);
             ExplainResponse.Builder response =
                     ExplainResponse.newBuilder().setCoverage(round.coverage(rounds.nowMillis()));
             rounds.work(
                     () -> {
-                        List<Explanation> all = diagnosis.apply(evidenceOf(round, whole));
+                        List<Explanation> all = diagnosis.apply(evidenceOf(round, whole, hidden));
                         all.stream()
                                 .limit(MAX_EXPLANATIONS)
                                 .forEach(found -> response.addExplanations(DiagnosisCodec.toProto(found, whole)));
@@ -120,8 +138,27 @@ public final class Explanations {
         });
     }
 
-    private static Evidence evidenceOf(Round round, boolean whole) {
+    private static Set<String> hiddenTransactions(Round round, Visibility sees) {
+        return round.reports().values().stream()
+                .flatMap(report -> report.getView().getLocalGroupsList().stream())
+                .filter(Group::hasOldestTransaction)
+                .map(group -> group.getOldestTransaction().getTransactionalId())
+                .filter(name -> !sees.transaction(name))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private static DescribeClusterResponse withoutNames(DescribeClusterResponse view, Set<String> transactions) {
+        DescribeClusterResponse.Builder plain = view.toBuilder();
+        plain.getLocalGroupsBuilderList().stream()
+                .filter(group -> group.hasOldestTransaction()
+                        && transactions.contains(group.getOldestTransaction().getTransactionalId()))
+                .forEach(group -> group.getOldestTransactionBuilder().clearTransactionalId());
+        return plain.build();
+    }
+
+    private static Evidence evidenceOf(Round round, boolean whole, Set<String> hiddenTransactions) {
         Map<Integer, DescribeClusterResponse> views = round.views();
+        views.replaceAll((node, view) -> withoutNames(view, hiddenTransactions));
         Map<Integer, ListEventsResponse> events = new TreeMap<>();
         if (whole) {
             round.reports().forEach((node, report) -> events.put(node, report.getEvents()));

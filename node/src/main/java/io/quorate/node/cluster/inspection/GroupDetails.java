@@ -45,9 +45,10 @@ public final class GroupDetails {
      * @param group       UNKNOWN_GROUP, or NO_LEADER if its coordinator did not answer
      * @param coordinator its partition of the internal topic; empty if there is no such topic yet
      * @param waitedMillis by group id: the age of the oldest record that is not committed, where it is known
+     * @param heldBack    the group ids of the partitions in which records wait behind a transaction
      */
     record Measured(
-            Round round, Result<DescribeGroupResponse> group, OptionalInt coordinator, Map<Long, Long> waitedMillis) {}
+            Round round, Result<DescribeGroupResponse> group, OptionalInt coordinator, Map<Long, Long> waitedMillis, Set<Long> heldBack) {}
 
     private final Rounds rounds;
 
@@ -165,7 +166,7 @@ public final class GroupDetails {
                                     .map(sees::of);
                             if (found.isEmpty()) {
                                 answer.accept(new Result.Ok<>(
-                                        new Measured(round, missing(name, coordinator, round), coordinator, Map.of())));
+                                        new Measured(round, missing(name, coordinator, round), coordinator, Map.of(), Set.of())));
                                 return;
                             }
                             ReportRequest.Builder places = ReportRequest.newBuilder();
@@ -200,6 +201,7 @@ public final class GroupDetails {
     private static Measured withMarks(DescribeGroupResponse group, OptionalInt coordinator, Round round) {
         Map<Long, LogReport> logs = PartitionRow.logsIn(round);
         Map<Long, Long> waited = new TreeMap<>();
+        Set<Long> heldBack = new TreeSet<>();
         DescribeGroupResponse.Builder marked = group.toBuilder();
         for (GroupPartition.Builder at : marked.getPartitionsBuilderList()) {
             LogReport log = logs.get(at.getGroupId());
@@ -208,6 +210,9 @@ public final class GroupDetails {
                         .setHighWatermark(log.getCommittedOffset())
                         .setLag(Math.max(
                                 0, log.getCommittedOffset() - Math.max(at.getCommitted(), log.getLowWatermark())));
+                if (PartitionRow.isHeldBack(log)) {
+                    heldBack.add(at.getGroupId());
+                }
                 if (at.getLag() == 0 || log.hasAppendTimeMs()) {
                     waited.put(
                             at.getGroupId(),
@@ -215,6 +220,6 @@ public final class GroupDetails {
                 }
             }
         }
-        return new Measured(round, new Result.Ok<>(marked.build()), coordinator, waited);
+        return new Measured(round, new Result.Ok<>(marked.build()), coordinator, waited, heldBack);
     }
 }

@@ -176,7 +176,10 @@ public final class Inspector {
                         name -> name.startsWith(request.getPrefix()) && (topic.isEmpty() || name.equals(topic)),
                         sees,
                         (all, names) -> all.partitions(names, request.getNodeId(), page),
-                        (response, coverage) -> response.setCoverage(coverage).build(),
+                        (response, coverage) -> {
+                            response.getPartitionsBuilderList().forEach(sees::hideIn);
+                            return response.setCoverage(coverage).build();
+                        },
                         answer));
     }
 

@@ -38,12 +38,12 @@ public final class PartitionDetails {
         this.rounds = rounds;
     }
 
-    /** @param withFailures whether the caller may see why a replica has failed */
     public void replicas(
-            TopicPartition partition, boolean withFailures, Consumer<Result<ListReplicasResponse>> answer) {
+            TopicPartition partition, Visibility sees, Consumer<Result<ListReplicasResponse>> answer) {
         find(partition, answer, (round, found) -> {
             PartitionReplicas.Builder shown = found.toBuilder();
-            if (!withFailures) {
+            sees.hideIn(shown.getSummaryBuilder());
+            if (!sees.cluster()) {
                 shown.getReplicasBuilderList().forEach(ReplicaStatus.Builder::clearFailure);
             }
             answer.accept(new Result.Ok<>(ListReplicasResponse.newBuilder()

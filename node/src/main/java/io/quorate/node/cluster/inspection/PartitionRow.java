@@ -3,6 +3,7 @@ package io.quorate.node.cluster.inspection;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.cluster.diagnosis.TransactionDiagnosis;
 import io.quorate.internal.v1.LogReport;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
@@ -75,6 +76,10 @@ record PartitionRow(GroupView view, Partition placement, Topic topic) {
         return log.hasCompaction() ? log.getRecords() : Math.max(0, log.getCommittedOffset() - log.getLowWatermark());
     }
 
+    static boolean isHeldBack(LogReport log) {
+        return TransactionDiagnosis.holdsBack(log.getOldestTransaction(), log.getCommittedOffset());
+    }
+
     long groupId() {
         return placement.getGroupId();
     }
@@ -108,6 +113,9 @@ record PartitionRow(GroupView view, Partition placement, Topic topic) {
                     .setAppendBytesPerSecond(log.getAppendBytesPerSecond());
             if (log.hasCompaction()) {
                 summary.setCompaction(log.getCompaction());
+            }
+            if (log.hasOldestTransaction()) {
+                summary.setOldestTransaction(log.getOldestTransaction());
             }
         }
         return summary.build();

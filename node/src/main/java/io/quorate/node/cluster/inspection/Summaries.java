@@ -87,6 +87,7 @@ record Summaries(Round round, Tally tally, Map<Long, LogReport> logs) {
             } else {
                 sum.setBytes(sum.getBytes() + log.getBytes())
                         .setRecords(sum.getRecords() + PartitionRow.recordsIn(log))
+                        .setHeldBackPartitions(sum.getHeldBackPartitions() + (PartitionRow.isHeldBack(log) ? 1 : 0))
                         .setAppendRecordsPerSecond(sum.getAppendRecordsPerSecond() + log.getAppendRecordsPerSecond())
                         .setAppendBytesPerSecond(sum.getAppendBytesPerSecond() + log.getAppendBytesPerSecond());
             }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.inspection;
 
+import io.quorate.v1.PartitionSummary;
 import io.quorate.v1.DescribeGroupResponse;
 import java.util.List;
 import java.util.Set;
@@ -16,6 +17,17 @@ public interface Visibility {
 
     /** Returns those of the consumer groups that it may describe. */
     List<String> groups(List<String> all);
+
+    /** Whether it may describe this transactional id. */
+    boolean transaction(String name);
+
+    /** Leaves out the name of a transaction that it may not describe. */
+    default void hideIn(PartitionSummary.Builder partition) {
+        if (partition.hasOldestTransaction()
+                && !transaction(partition.getOldestTransaction().getTransactionalId())) {
+            partition.getOldestTransactionBuilder().clearTransactionalId();
+        }
+    }
 
     /** Leaves out the topics of a consumer group that it may not describe, and a text that may name them. */
     default DescribeGroupResponse of(DescribeGroupResponse group) {

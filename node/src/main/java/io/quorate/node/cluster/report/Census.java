@@ -181,6 +181,7 @@ final class Census {
                 long below = Math.min(status.baseRecords(), Math.max(0, status.floor() - facts.lowWatermark()));
                 log.setCompaction(ViewCodec.toProto(status)).setRecords(below + above);
             });
+            node.reports().oldestTransaction(groupId).map(ViewCodec::toProto).ifPresent(log::setOldestTransaction);
             load.addRates(log);
             return log;
         });

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.report;
 
+import io.quorate.v1.OldestTransaction;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.ClockView;
 import io.quorate.node.api.ClusterView.DiskView;
@@ -207,7 +208,18 @@ public final class ViewCodec {
                 .setUncommittedMs(view.uncommittedMillis());
         view.followers().forEach(follower -> group.addFollowers(toProto(follower)));
         view.compaction().map(ViewCodec::toProto).ifPresent(group::setCompaction);
+        view.oldestTransaction().map(ViewCodec::toProto).ifPresent(group::setOldestTransaction);
         return group.build();
+    }
+
+    static OldestTransaction toProto(ClusterView.TransactionView view) {
+        return OldestTransaction.newBuilder()
+                .setTransactionalId(view.name())
+                .setStableOffset(view.stableOffset())
+                .setBeganMs(view.beganMillis())
+                .setOpenMs(view.openMillis())
+                .setOpenTransactions(view.open())
+                .build();
     }
 
     static CompactionProgress toProto(CompactionStatus status) {

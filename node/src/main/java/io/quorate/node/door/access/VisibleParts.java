@@ -22,7 +22,9 @@ final class VisibleParts {
 
     static VisibleCluster ofCluster(ClusterView all, Viewer viewer) {
         if (viewer.sees(Right.DESCRIBE_CLUSTER)) {
-            return new VisibleCluster.Whole(all);
+            return new VisibleCluster.Whole(all.withLocalGroups(all.localGroups().stream()
+                    .map(replica -> ofReplica(replica, viewer.caller()))
+                    .toList()));
         }
         return new VisibleCluster.Outline(
                 all.clusterId(),
@@ -45,6 +47,13 @@ final class VisibleParts {
                 all.featureLevel(),
                 all.security().mode(),
                 all.clock().map(ClusterView.ClockView::nowMillis));
+    }
+
+    private static ClusterView.GroupView ofReplica(ClusterView.GroupView all, Caller caller) {
+        return all.oldestTransaction()
+                .filter(oldest -> !caller.may(Right.transaction(Operation.DESCRIBE, oldest.name())))
+                .map(oldest -> all.withOldestTransaction(oldest.withoutName()))
+                .orElse(all);
     }
 
     static List<TopicView> ofTopics(List<TopicView> all, Viewer viewer) {

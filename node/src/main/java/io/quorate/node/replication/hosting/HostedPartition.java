@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.hosting;
 
+import io.quorate.node.api.OpenTransaction;
+import java.util.Collection;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Compaction;
 import io.quorate.node.api.CompactionStatus;
@@ -139,7 +141,20 @@ final class HostedPartition implements HostedReplica {
 
     @Override
     public ClusterView.GroupView view() {
-        return partition.view();
+        ClusterView.GroupView view = partition.view();
+        return oldestTransaction().map(view::withOldestTransaction).orElse(view);
+    }
+
+    @Override
+    public Optional<ClusterView.TransactionView> oldestTransaction() {
+        Collection<OpenTransaction> open = partition.openTransactions();
+        if (open.isEmpty()) {
+            return Optional.empty();
+        }
+        OpenTransaction oldest = open.iterator().next();
+        long openMillis = Math.max(0, replica().context().time().millis() - oldest.beganMillis());
+        return Optional.of(new ClusterView.TransactionView(
+                oldest.name(), log().stableOffset(), oldest.beganMillis(), openMillis, open.size()));
     }
 
     @Override

@@ -57,6 +57,11 @@ public interface HostedReplica {
         replica().acceptLoss(gone, answer);
     }
 
+    /** Empty unless the replica stores records, and has a transaction open. */
+    default Optional<ClusterView.TransactionView> oldestTransaction() {
+        return Optional.empty();
+    }
+
     /** Empty unless the replica is compacted, or has been. */
     default Optional<CompactionStatus> compaction() {
         return Optional.empty();

@@ -86,6 +86,11 @@ public final class ReplicaReports {
         return open(groupId).flatMap(HostedReplica::compaction);
     }
 
+    /** Empty unless the replica is open, and has a transaction open. */
+    public Optional<ClusterView.TransactionView> oldestTransaction(long groupId) {
+        return open(groupId).flatMap(HostedReplica::oldestTransaction);
+    }
+
     /** Empty unless the replica is open. */
     public Optional<HeldBase> base(long groupId) {
         return open(groupId).map(hosted -> hosted.replica().base());

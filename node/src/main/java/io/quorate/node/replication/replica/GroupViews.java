@@ -48,7 +48,8 @@ final class GroupViews {
                 replica.appliedIndex(),
                 followers(core, tickMillis),
                 (long) core.ticksWithoutCommit() * tickMillis,
-                Optional.empty());
+                Optional.empty(),
+ Optional.empty());
     }
 
     private static ReplicaRole role(Replica replica) {

@@ -54,6 +54,8 @@ final class TopicMetrics {
         long led;
         long highWatermarks;
         long storedBytes;
+        long openTransactions;
+        long oldestTransactionMillis;
         final List<CompactionStatus> compacted = new ArrayList<>(0);
 
         long sum(ToLongFunction<CompactionStatus> value) {
@@ -99,6 +101,10 @@ final class TopicMetrics {
                     topic.highWatermarks += group.highWatermark();
                     topic.storedBytes += logBytes.apply(group.groupId()).orElse(0);
                     group.compaction().ifPresent(topic.compacted::add);
+                    group.oldestTransaction().ifPresent(oldest -> {
+                        topic.openTransactions += oldest.open();
+                        topic.oldestTransactionMillis = Math.max(topic.oldestTransactionMillis, oldest.openMillis());
+                    });
                 }
             }
         }
@@ -164,7 +170,15 @@ final class TopicMetrics {
                 Snapshots.gauge(
                         "quorate_topic_compactions_waiting",
                         "Partitions that this node leads and whose compaction waits, such as for an absent replica.",
-                        values(all, compacted, topic -> topic.sum(status -> isHeldUp(status) ? 1 : 0))));
+                        values(all, compacted, topic -> topic.sum(status -> isHeldUp(status) ? 1 : 0))),
+                Snapshots.gauge(
+                        "quorate_topic_open_transactions",
+                        "Open transactions, summed over the partitions that this node leads.",
+                        values(all, led, topic -> topic.openTransactions)),
+                Snapshots.gauge(
+                        "quorate_topic_oldest_transaction_seconds",
+                        "Age of the oldest open transaction in a partition that this node leads; 0 if none is open.",
+                        values(all, led, topic -> topic.oldestTransactionMillis / 1_000)));
     }
 
     private static long lastSweepSeconds(Figures topic) {

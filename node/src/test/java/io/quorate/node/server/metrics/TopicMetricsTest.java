@@ -4,6 +4,7 @@ package io.quorate.node.server.metrics;
 import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.node.api.ClusterView.TransactionView;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
@@ -68,10 +69,7 @@ class TopicMetricsTest {
                 List.of(led.withCompaction(WAITING), followed.withCompaction(WAITING), plain),
                 group -> OptionalLong.of(1));
 
-        Map<String, List<Double>> gauges = metrics.scrape().stream()
-                .filter(GaugeSnapshot.class::isInstance)
-                .collect(toMap(gauge -> gauge.getMetadata().getName(), gauge -> ((GaugeSnapshot) gauge)
-                        .getDataPoints().stream().map(point -> point.getValue()).toList()));
+        Map<String, List<Double>> gauges = gauges();
         assertEquals(
                 List.of(List.of(60.0), List.of(70.0), List.of(4.0), List.of(9.0), List.of(1.0)),
                 Stream.of(
@@ -82,6 +80,34 @@ class TopicMetricsTest {
                                 "compactions_waiting")
                         .map(name -> gauges.get("quorate_topic_" + name))
                         .toList());
+    }
+
+    @Test
+    @DisplayName("have the oldest transaction of the partitions that the node leads, and 0 for other topics")
+    void transactions() {
+        metrics.update(
+                List.of("log", "orders"),
+                List.of(
+                        withTransactions(0, ReplicaRole.LEADER, 7_000),
+                        withTransactions(1, ReplicaRole.LEADER, 3_000),
+                        withTransactions(2, ReplicaRole.FOLLOWER, 9_000),
+                        new GroupView(9, "log", 0, ReplicaRole.LEADER, 1, 1, 0, 0, 0, List.of(1), "")),
+                group -> OptionalLong.of(1));
+
+        assertEquals(List.of(0.0, 4.0), gauges().get("quorate_topic_open_transactions"));
+        assertEquals(List.of(0.0, 7.0), gauges().get("quorate_topic_oldest_transaction_seconds"));
+    }
+
+    private static GroupView withTransactions(int partition, ReplicaRole role, long openMillis) {
+        return new GroupView(partition + 1, "orders", partition, role, 1, 1, 0, 0, 0, List.of(1), "")
+                .withOldestTransaction(new TransactionView("teller", 0, 0, openMillis, 2));
+    }
+
+    private Map<String, List<Double>> gauges() {
+        return metrics.scrape().stream()
+                .filter(GaugeSnapshot.class::isInstance)
+                .collect(toMap(gauge -> gauge.getMetadata().getName(), gauge -> ((GaugeSnapshot) gauge)
+                        .getDataPoints().stream().map(point -> point.getValue()).toList()));
     }
 
     /** Scrapes a node that leads the only partition of each topic. */

@@ -7,6 +7,7 @@ import static io.quorate.v1.ListOrder.LIST_ORDER_LAG;
 import static io.quorate.v1.ListOrder.LIST_ORDER_NAME;
 import static io.quorate.v1.ListOrder.LIST_ORDER_RATE;
 
+import io.quorate.node.cluster.security.Operation;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
@@ -81,6 +82,11 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
         @Override
         public List<String> groups(List<String> all) {
             return grant.visibleGroups(all);
+        }
+
+        @Override
+        public boolean transaction(String name) {
+            return grant.allows(Right.transaction(Operation.DESCRIBE, name));
         }
     }
 
@@ -180,7 +186,7 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
         serveKnown(request.getTopic(), request.getPartition(), client, sees -> {
             TopicPartition partition =
                     Requests.partition(InspectionRequests.name("topic", request.getTopic()), request.getPartition(), 0);
-            return answer -> inspector.partitions().replicas(partition, sees.cluster(), answer);
+            return answer -> inspector.partitions().replicas(partition, sees, answer);
         });
     }
 
@@ -239,7 +245,7 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
             Watch watch = new Watch(
                     InspectionRequests.watched(request),
                     CurrentCall.grant().caller().user(),
-                    new Outlet(client));
+                    new Outlet(client, new Granted(CurrentCall.grant())));
             client.setOnReadyHandler(watch::flush);
             client.setOnCancelHandler(() -> inspector.watches().close(watch));
             client.setOnCloseHandler(() -> inspector.watches().close(watch));
@@ -249,7 +255,7 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
         }
     }
 
-    private record Outlet(ServerCallStreamObserver<WatchClusterResponse> client) implements Watch.Sink {
+    private record Outlet(ServerCallStreamObserver<WatchClusterResponse> client, Visibility sees) implements Watch.Sink {
         @Override
         public boolean isReady() {
             return client.isReady();
@@ -257,7 +263,9 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
 
         @Override
         public void send(WatchClusterResponse message) {
-            client.onNext(message);
+            WatchClusterResponse.Builder shown = message.toBuilder();
+            shown.getPartitionsBuilderList().forEach(partition -> sees.hideIn(partition.getSummaryBuilder()));
+            client.onNext(shown.build());
         }
 
         @Override

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.diagnosis;
+
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.cluster.diagnosis.Finding.Cause;
+import io.quorate.node.cluster.diagnosis.Finding.Severity;
+import io.quorate.node.text.ShellWords;
+import io.quorate.node.text.TimeSpan;
+import io.quorate.v1.Group;
+import io.quorate.v1.OldestTransaction;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Names the open transaction that holds back the committed readers of a partition, and its compaction. */
+public final class TransactionDiagnosis {
+    /** A busy producer nearly always has a younger transaction open. */
+    private static final long NOTE_MILLIS = 5_000;
+
+    /** The default time-out of clients. */
+    private static final long WARNING_MILLIS = 60_000;
+
+    private TransactionDiagnosis() {}
+
+    /** Whether records wait behind the transaction, and it has been open for more than a moment. */
+    public static boolean holdsBack(OldestTransaction oldest, long highWatermark) {
+        return oldest.getOpenMs() >= NOTE_MILLIS && oldest.getStableOffset() < highWatermark;
+    }
+
+    /** The transaction that {@link #holdsBack} a partition, as the leader reports it. */
+    static Optional<OldestTransaction> holding(Evidence evidence, String topic, int partition) {
+        return evidence.cluster()
+                .partition(topic, partition)
+                .map(view -> evidence.answers().get(view.leaderId()))
+                .flatMap(answer -> answer.getLocalGroupsList().stream()
+                        .filter(replica -> replica.getPartition() == partition && replica.getTopic().equals(topic))
+                        .findFirst())
+                .filter(leader -> holdsBack(leader.getOldestTransaction(), leader.getHighWatermark()))
+                .map(Group::getOldestTransaction);
+    }
+
+    /** Adds the finding about one partition, if there is one. */
+    static void add(PartitionEvidence partition, boolean isCompacted, Findings findings) {
+        Evidence evidence = partition.evidence();
+        holding(evidence, partition.group().topic(), partition.group().partition())
+                .ifPresent(oldest -> findings.add(finding(
+                        evidence,
+                        oldest,
+                        "committed readers" + (isCompacted ? " and compaction" : "") + " at offset "
+                                + oldest.getStableOffset(),
+                        List.of("it came to this partition at " + CompactionDiagnosis.time(oldest.getBeganMs()),
+                                "transactions that are open here: " + oldest.getOpenTransactions()))));
+    }
+
+    /** @param held the object of "holds back" */
+    static Finding finding(Evidence evidence, OldestTransaction oldest, String held, List<String> known) {
+        List<String> facts = new ArrayList<>(known);
+        evidence.cluster().partitions().stream()
+                .filter(view -> view.topic().equals(TransactionApi.TOPIC) && !view.isServed())
+                .forEach(view -> facts.add(view.name() + " is not served, so its transactions cannot end"));
+        return finding(oldest, held, facts);
+    }
+
+    /** @param held the object of "holds back" */
+    public static Finding finding(OldestTransaction oldest, String held, List<String> facts) {
+        String name = oldest.getTransactionalId();
+        String word = name.isEmpty() || name.codePoints().anyMatch(TransactionDiagnosis::isUnseen)
+                ? "ID"
+                : ShellWords.name(name);
+        return new Finding(
+                Cause.TRANSACTION_OPEN,
+                oldest.getOpenMs() < WARNING_MILLIS ? Severity.INFO : Severity.WARNING,
+                (name.isEmpty() ? "a transaction that you may not describe" : "transaction " + quoted(name))
+                        + " has been open for " + TimeSpan.age(oldest.getOpenMs()) + ", and holds back " + held,
+                facts,
+                "its producer or its time-out ends it, and `quorate transaction describe " + word
+                        + "` shows both; if you cannot wait, `quorate transaction abort " + word
+                        + "` discards its records in all partitions, for good");
+    }
+
+    /** A producer chooses any text as its name. It must neither hide text nor look like a command of the advice. */
+    public static String quoted(String name) {
+        StringBuilder text = new StringBuilder("\"");
+        name.codePoints().forEach(point -> {
+            if (isUnseen(point) || "\"\\`".indexOf(point) >= 0) {
+                for (char unit : Character.toChars(point)) {
+                    text.append("\\u").append(Integer.toHexString(0x10000 | unit).substring(1));
+                }
+            } else {
+                text.appendCodePoint(point);
+            }
+        });
+        return text.append('"').toString();
+    }
+
+    private static boolean isUnseen(int point) {
+        int type = Character.getType(point);
+        return type == Character.CONTROL
+                || type == Character.FORMAT
+                || type == Character.LINE_SEPARATOR
+                || type == Character.PARAGRAPH_SEPARATOR;
+    }
+}
