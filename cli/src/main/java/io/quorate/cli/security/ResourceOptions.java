@@ -25,7 +25,7 @@ final class ResourceOptions {
     @Option(
             names = "--transaction",
             paramLabel = "ID",
-            description = "This transactional id of Kafka; '*' for all. Stored without effect. Repeatable.")
+            description = "This transactional id; '*' for all. Repeatable.")
     private List<String> transactions = new ArrayList<>();
 
     @Option(
@@ -44,13 +44,13 @@ final class ResourceOptions {
         topicPrefixes.forEach(name -> all.add(checked(Resource.topicPrefix(name))));
         groups.forEach(name -> all.add(checked(Resource.group(name))));
         groupPrefixes.forEach(name -> all.add(checked(Resource.groupPrefix(name))));
-        transactions.forEach(name -> all.add(checked(new Resource(Resource.Kind.TRANSACTION, name, false))));
-        transactionPrefixes.forEach(name -> all.add(checked(new Resource(Resource.Kind.TRANSACTION, name, true))));
+        transactions.forEach(name -> all.add(checked(Resource.transaction(name))));
+        transactionPrefixes.forEach(name -> all.add(checked(Resource.transactionPrefix(name))));
         if (cluster) {
             all.add(Resource.CLUSTER);
         }
         if (all.isEmpty()) {
-            throw CliException.usage("no resource named", "give --topic, --group or --cluster");
+            throw CliException.usage("no resource named", "give --topic, --group, --transaction or --cluster");
         }
         return all;
     }

@@ -14,7 +14,7 @@ public record Resource(Kind kind, String name, boolean prefix) {
         TOPIC,
         GROUP,
         CLUSTER,
-        /** A transactional id. Kafka's tools write such rules. No call needs them. */
+        /** A transactional id. */
         TRANSACTION;
 
         @Override
@@ -39,6 +39,14 @@ public record Resource(Kind kind, String name, boolean prefix) {
 
     public static Resource groupPrefix(String prefix) {
         return new Resource(Kind.GROUP, prefix, true);
+    }
+
+    public static Resource transaction(String transactionalId) {
+        return new Resource(Kind.TRANSACTION, transactionalId, false);
+    }
+
+    public static Resource transactionPrefix(String prefix) {
+        return new Resource(Kind.TRANSACTION, prefix, true);
     }
 
     @Override

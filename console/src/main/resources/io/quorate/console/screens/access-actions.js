@@ -12,7 +12,7 @@ import {copyButton, notice} from '../ui/parts.js';
 const ALTER = /** @type {const} */ ({operation: 'alter'});
 
 /** What a user can do with each kind of resource. */
-export const OPERATIONS = {topic: ['write', 'read', 'describe', 'create', 'alter', 'delete'], group: ['read', 'describe', 'delete'], cluster: ['describe', 'alter']};
+export const OPERATIONS = {topic: ['write', 'read', 'describe', 'create', 'alter', 'delete'], group: ['read', 'describe', 'delete'], transaction: ['write', 'describe'], cluster: ['describe', 'alter']};
 
 /** @param {string} word */
 export const operationOf = word => /** @type {Api['Acl']['operation']} */ (`ACL_OPERATION_${word.toUpperCase()}`);
@@ -53,7 +53,7 @@ export function addRule() {
       {name: 'user', label: 'User', required: true, hint: '* is every user.', half: true},
       {name: 'effect', label: 'Effect', options: [['allow', 'Allow'], ['deny', 'Deny']], half: true},
       {name: 'operations', label: 'Operations', value: 'read', required: true, pattern: `${any}(, ?${any})*`, hint: 'One or more of read, write, describe, create, alter, delete and all, with commas.'},
-      {name: 'kind', label: 'On', options: [['topic', 'A topic'], ['group', 'A group'], ['cluster', 'The cluster']], half: true},
+      {name: 'kind', label: 'On', options: [['topic', 'A topic'], ['group', 'A group'], ['transaction', 'A transactional id'], ['cluster', 'The cluster']], half: true},
       {name: 'name', label: 'Name', hint: 'orders* is all that begin with orders.', half: true},
     ],
     route: 'POST /v1/acls',

@@ -41,7 +41,7 @@ export function access() {
 
 /** "May ann write to orders?" @param {boolean} manages only then may the user ask about others */
 function question(manages) {
-  const kind = /** @type {'topic' | 'group' | 'cluster'} */ (['group', 'cluster'].find(each => each === param('kind')) ?? 'topic');
+  const kind = /** @type {'topic' | 'group' | 'transaction' | 'cluster'} */ (['group', 'transaction', 'cluster'].find(each => each === param('kind')) ?? 'topic');
   const operation = OPERATIONS[kind].find(each => each === param('may')) ?? OPERATIONS[kind][0] ?? '';
   const user = manages ? param('user') : '';
   const name = kind === 'cluster' ? '' : param('on');
