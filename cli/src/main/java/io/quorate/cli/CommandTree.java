@@ -41,6 +41,7 @@ import io.quorate.cli.security.UserVerb;
 import io.quorate.cli.server.ServerVerb;
 import io.quorate.cli.support.SupportVerb;
 import io.quorate.cli.topic.TopicVerb;
+import io.quorate.cli.transaction.TransactionVerb;
 import io.quorate.client.QuorateException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -122,6 +123,7 @@ final class CommandTree {
         verbs.put("bench", BenchVerb::create);
         verbs.put("topic", TopicVerb::create);
         verbs.put("group", GroupVerb::create);
+        verbs.put("transaction", TransactionVerb::create);
         verbs.put("dead-letters", DeadLettersVerb::create);
         verbs.put("cluster", context -> ClusterVerb.create(context)
                 .addSubcommand(new ClusterInitVerb(context))

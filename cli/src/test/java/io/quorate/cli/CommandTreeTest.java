@@ -180,6 +180,7 @@ class CommandTreeTest {
                 "node list ",
                 "group ",
                 "group reset ",
+                "transaction abort ",
                 "cluster status ",
                 "explain ",
                 "events ",

@@ -27,12 +27,16 @@ import io.quorate.v1.ListPartitionSummariesRequest;
 import io.quorate.v1.ListPartitionSummariesResponse;
 import io.quorate.v1.ListTopicSummariesRequest;
 import io.quorate.v1.ListTopicSummariesResponse;
+import io.quorate.v1.ListTransactionsRequest;
+import io.quorate.v1.ListTransactionsResponse;
 import io.quorate.v1.ListUsersRequest;
 import io.quorate.v1.ListUsersResponse;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.PartitionSummary;
 import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.TransactionServiceGrpc;
+import io.quorate.v1.TransactionStatus;
 import io.quorate.v1.User;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -203,6 +207,23 @@ public final class ClusterProbe implements AutoCloseable {
                 .limit(1)
                 .flatMap(answer -> answer.getGroupsList().stream())
                 .map(ConsumerGroup::getName)
+                .toList();
+    }
+
+    /** The first page of the unfinished transactions' ids, from the first node that answers; none if no node does. */
+    public List<String> transactions(Collection<String> addresses, Duration patience) {
+        Map<String, ListTransactionsResponse> answers =
+                askEach(addresses, patience, (stub, result) -> TransactionServiceGrpc.newStub(stub.getChannel())
+                        .withDeadline(stub.getCallOptions().getDeadline())
+                        .listTransactions(
+                                ListTransactionsRequest.newBuilder()
+                                        .setUnfinished(true)
+                                        .build(),
+                                result));
+        return answers.values().stream()
+                .limit(1)
+                .flatMap(answer -> answer.getTransactionsList().stream())
+                .map(TransactionStatus::getTransactionalId)
                 .toList();
     }
 

@@ -9,6 +9,7 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
+import io.quorate.node.text.ShellWords;
 import io.quorate.v1.DescribeClusterResponse;
 import java.time.Duration;
 import java.util.Collection;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "names",
         hidden = true,
-        header = "Print the topics, partitions, nodes, groups, users or contexts that begin with a text.")
+        header = "Print the topics, partitions, nodes, groups, transactions, users or contexts that begin with a text.")
 public final class NamesVerb extends ClientVerb {
     /** The time limit if nodes hang. On a busy machine even the first call of a JVM takes more than a second. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -33,6 +34,7 @@ public final class NamesVerb extends ClientVerb {
         PARTITION,
         NODE,
         GROUP,
+        TRANSACTION,
         USER,
         CONTEXT
     }
@@ -74,6 +76,11 @@ public final class NamesVerb extends ClientVerb {
         }
         if (kind == Kind.GROUP) {
             return probe.groups(bootstrap().addresses(), PATIENCE).stream();
+        }
+        if (kind == Kind.TRANSACTION) {
+            // Bash does not quote a completion, and any producer chooses these names.
+            return probe.transactions(bootstrap().addresses(), PATIENCE).stream()
+                    .filter(name -> ShellWords.name(name).equals(name));
         }
         // One answer contains all names.
         Collection<DescribeClusterResponse> answers =

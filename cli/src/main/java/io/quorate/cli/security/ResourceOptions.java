@@ -22,10 +22,7 @@ final class ResourceOptions {
     @Option(names = "--group-prefix", paramLabel = "PREFIX", description = "All groups that begin so. Repeatable.")
     private List<String> groupPrefixes = new ArrayList<>();
 
-    @Option(
-            names = "--transaction",
-            paramLabel = "ID",
-            description = "This transactional id; '*' for all. Repeatable.")
+    @Option(names = "--transaction", paramLabel = "ID", description = "This transactional id; '*' for all. Repeatable.")
     private List<String> transactions = new ArrayList<>();
 
     @Option(

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.topic;
 
-import io.quorate.node.cluster.diagnosis.TransactionDiagnosis;
-import java.util.stream.Stream;
-import java.util.Comparator;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.node.cluster.diagnosis.CompactionDiagnosis;
 import io.quorate.node.cluster.diagnosis.Finding;
+import io.quorate.node.cluster.diagnosis.TransactionDiagnosis;
 import io.quorate.v1.CompactionProgress;
 import io.quorate.v1.PartitionSummary;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * How far the compaction of a topic is, and why the topic does not shrink.
@@ -54,7 +54,8 @@ record CompactionReport(TopicInfo topic, Map<Integer, PartitionSummary> summarie
         Stream<Finding> held = summaries.values().stream()
                 .filter(summary -> summary.hasCompaction()
                         && TransactionDiagnosis.holdsBack(summary.getOldestTransaction(), summary.getHighWatermark()))
-                .max(Comparator.comparingLong(summary -> summary.getOldestTransaction().getOpenMs()))
+                .max(Comparator.comparingLong(
+                        summary -> summary.getOldestTransaction().getOpenMs()))
                 .map(summary -> TransactionDiagnosis.finding(
                         summary.getOldestTransaction(),
                         "the compaction of " + topic.name() + "/" + summary.getPartition(),

@@ -495,7 +495,11 @@ public record ClusterView(
             return with(0, followers, compaction, oldestTransaction);
         }
 
-        private GroupView with(int leader, List<FollowerView> those, Optional<CompactionStatus> status, Optional<TransactionView> oldest) {
+        private GroupView with(
+                int leader,
+                List<FollowerView> those,
+                Optional<CompactionStatus> status,
+                Optional<TransactionView> oldest) {
             return new GroupView(
                     groupId,
                     topic,

@@ -121,7 +121,8 @@ class TransactionExplainedTest {
         assertFalse((explain(orders, stranger) + " " + summary(orders, stranger)).contains("secret"));
 
         Finding finding = explain(orders, ALL).getFindings(0);
-        assertTrue(finding.getSentence().startsWith("transaction \"secret\\u0060\\u000a\\u202e\" "), finding::getSentence);
+        assertTrue(
+                finding.getSentence().startsWith("transaction \"secret\\u0060\\u000a\\u202e\" "), finding::getSentence);
         assertTrue(finding.getRemedy().contains("`quorate transaction abort ID`"), finding::getRemedy);
     }
 
@@ -158,13 +159,19 @@ class TransactionExplainedTest {
                 new GroupOffsets.Target(partition.topic(), OptionalInt.of(0), GroupOffsets.To.OFFSET, offset);
         cluster.await("the group's offset", () -> {
             Answer<GroupOffsets> answer = new Answer<>();
-            cluster.node(1).api().groups().orRefuse(answer::take, groups -> groups.reset(
-                    new GroupOffsets.Reset("billing", List.of(target), false, 0), answer::take));
+            cluster.node(1)
+                    .api()
+                    .groups()
+                    .orRefuse(
+                            answer::take,
+                            groups -> groups.reset(
+                                    new GroupOffsets.Reset("billing", List.of(target), false, 0), answer::take));
             cluster.run(500);
             return answer.isThere() && !answer.isRefused();
         });
         cluster.run(40_000);
-        return nodes.<ExplainResponse>ask(answer -> nodes.inspector.explanations().ofGroup("billing", ALL, answer))
+        return nodes.<ExplainResponse>ask(
+                        answer -> nodes.inspector.explanations().ofGroup("billing", ALL, answer))
                 .value()
                 .getExplanations(0);
     }

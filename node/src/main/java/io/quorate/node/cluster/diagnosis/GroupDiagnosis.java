@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.diagnosis;
 
-import io.quorate.v1.OldestTransaction;
-import java.util.Comparator;
-import java.util.TreeMap;
-import java.util.Map;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Finding.Severity;
@@ -15,11 +11,15 @@ import io.quorate.v1.ConsumerGroupState;
 import io.quorate.v1.DescribeGroupResponse;
 import io.quorate.v1.GroupMember;
 import io.quorate.v1.GroupPartition;
+import io.quorate.v1.OldestTransaction;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -38,7 +38,10 @@ public final class GroupDiagnosis {
     private final Findings findings = new Findings();
 
     private GroupDiagnosis(
-            Evidence evidence, DescribeGroupResponse group, Predicate<GroupPartition> hasOldRecords, UnaryOperator<String> quote) {
+            Evidence evidence,
+            DescribeGroupResponse group,
+            Predicate<GroupPartition> hasOldRecords,
+            UnaryOperator<String> quote) {
         this.evidence = evidence;
         this.quote = quote;
         this.group = group;
@@ -247,7 +250,9 @@ public final class GroupDiagnosis {
     private void addTransactions() {
         Map<String, List<GroupPartition>> byName = new TreeMap<>();
         for (GroupPartition at : group.getPartitionsList()) {
-            awaited(at).ifPresent(oldest -> byName.computeIfAbsent(oldest.getTransactionalId(), first -> new ArrayList<>()).add(at));
+            awaited(at)
+                    .ifPresent(oldest -> byName.computeIfAbsent(oldest.getTransactionalId(), first -> new ArrayList<>())
+                            .add(at));
         }
         byName.values().stream()
                 .limit(MAX_EVIDENCE)

@@ -33,7 +33,8 @@ public final class TransactionDiagnosis {
                 .partition(topic, partition)
                 .map(view -> evidence.answers().get(view.leaderId()))
                 .flatMap(answer -> answer.getLocalGroupsList().stream()
-                        .filter(replica -> replica.getPartition() == partition && replica.getTopic().equals(topic))
+                        .filter(replica -> replica.getPartition() == partition
+                                && replica.getTopic().equals(topic))
                         .findFirst())
                 .filter(leader -> holdsBack(leader.getOldestTransaction(), leader.getHighWatermark()))
                 .map(Group::getOldestTransaction);
@@ -48,7 +49,8 @@ public final class TransactionDiagnosis {
                         oldest,
                         "committed readers" + (isCompacted ? " and compaction" : "") + " at offset "
                                 + oldest.getStableOffset(),
-                        List.of("it came to this partition at " + CompactionDiagnosis.time(oldest.getBeganMs()),
+                        List.of(
+                                "it came to this partition at " + CompactionDiagnosis.time(oldest.getBeganMs()),
                                 "transactions that are open here: " + oldest.getOpenTransactions()))));
     }
 
@@ -84,7 +86,8 @@ public final class TransactionDiagnosis {
         name.codePoints().forEach(point -> {
             if (isUnseen(point) || "\"\\`".indexOf(point) >= 0) {
                 for (char unit : Character.toChars(point)) {
-                    text.append("\\u").append(Integer.toHexString(0x10000 | unit).substring(1));
+                    text.append("\\u")
+                            .append(Integer.toHexString(0x10000 | unit).substring(1));
                 }
             } else {
                 text.appendCodePoint(point);

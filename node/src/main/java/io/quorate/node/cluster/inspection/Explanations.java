@@ -1,34 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.inspection;
 
-import io.quorate.node.cluster.diagnosis.Finding;
-import io.quorate.node.api.TransactionApi;
-import io.quorate.v1.Group;
-import java.util.stream.Collectors;
-import java.util.TreeSet;
-import java.util.Set;
 import com.google.gson.JsonPrimitive;
 import io.quorate.internal.v1.ReportRequest;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TransactionApi;
 import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.GroupDiagnosis;
 import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.DescribeGroupResponse;
 import io.quorate.v1.ExplainResponse;
+import io.quorate.v1.Group;
 import io.quorate.v1.ListEventsResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Gathers the evidence about a topic or a consumer group from all nodes, and has it diagnosed. Event loop only. */
 public final class Explanations {
@@ -39,7 +39,8 @@ public final class Explanations {
     /** The page of a topic shows only the first. So a partition that a transaction holds back comes before others. */
     private static final Comparator<Explanation> WORST_FIRST = Comparator.comparingInt(
                     (Explanation found) -> -DiagnosisCodec.healthOf(found).getNumber())
-            .thenComparing(found -> found.findings().stream().noneMatch(each -> each.cause() == Finding.Cause.TRANSACTION_OPEN));
+            .thenComparing(found ->
+                    found.findings().stream().noneMatch(each -> each.cause() == Finding.Cause.TRANSACTION_OPEN));
 
     private final Rounds rounds;
     private final GroupDetails groups;
@@ -116,7 +117,8 @@ public final class Explanations {
         if (whole) {
             // Only events in memory: a node whose disk hangs must be able to answer, too.
             request.getEventsBuilder().setRecentOnly(true).setLimit(RECENT_EVENTS);
-            if (request.getReplicasList().stream().noneMatch(choice -> choice.getTopic().equals(TransactionApi.TOPIC))) {
+            if (request.getReplicasList().stream()
+                    .noneMatch(choice -> choice.getTopic().equals(TransactionApi.TOPIC))) {
                 // A transaction stays open while its coordinator has no leader.
                 request.addReplicasBuilder().setTopic(TransactionApi.TOPIC);
             }

@@ -48,7 +48,11 @@ public final class GroupDetails {
      * @param heldBack    the group ids of the partitions in which records wait behind a transaction
      */
     record Measured(
-            Round round, Result<DescribeGroupResponse> group, OptionalInt coordinator, Map<Long, Long> waitedMillis, Set<Long> heldBack) {}
+            Round round,
+            Result<DescribeGroupResponse> group,
+            OptionalInt coordinator,
+            Map<Long, Long> waitedMillis,
+            Set<Long> heldBack) {}
 
     private final Rounds rounds;
 
@@ -165,8 +169,8 @@ public final class GroupDetails {
                                             group -> group.getGroup().getGeneration()))
                                     .map(sees::of);
                             if (found.isEmpty()) {
-                                answer.accept(new Result.Ok<>(
-                                        new Measured(round, missing(name, coordinator, round), coordinator, Map.of(), Set.of())));
+                                answer.accept(new Result.Ok<>(new Measured(
+                                        round, missing(name, coordinator, round), coordinator, Map.of(), Set.of())));
                                 return;
                             }
                             ReportRequest.Builder places = ReportRequest.newBuilder();

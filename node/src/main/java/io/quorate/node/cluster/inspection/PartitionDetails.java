@@ -38,8 +38,7 @@ public final class PartitionDetails {
         this.rounds = rounds;
     }
 
-    public void replicas(
-            TopicPartition partition, Visibility sees, Consumer<Result<ListReplicasResponse>> answer) {
+    public void replicas(TopicPartition partition, Visibility sees, Consumer<Result<ListReplicasResponse>> answer) {
         find(partition, answer, (round, found) -> {
             PartitionReplicas.Builder shown = found.toBuilder();
             sees.hideIn(shown.getSummaryBuilder());

@@ -3,10 +3,10 @@ package io.quorate.node.cluster.inspection;
 
 import static java.util.Objects.requireNonNull;
 
-import io.quorate.node.cluster.diagnosis.TransactionDiagnosis;
 import io.quorate.internal.v1.LogReport;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
+import io.quorate.node.cluster.diagnosis.TransactionDiagnosis;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Health;
 import io.quorate.v1.Partition;

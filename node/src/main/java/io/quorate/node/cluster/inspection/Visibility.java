@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.inspection;
 
-import io.quorate.v1.PartitionSummary;
 import io.quorate.v1.DescribeGroupResponse;
+import io.quorate.v1.PartitionSummary;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

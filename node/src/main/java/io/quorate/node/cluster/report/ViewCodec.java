@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.report;
 
-import io.quorate.v1.OldestTransaction;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.ClockView;
 import io.quorate.node.api.ClusterView.DiskView;
@@ -29,6 +28,7 @@ import io.quorate.v1.Node;
 import io.quorate.v1.NodeSecurity;
 import io.quorate.v1.NodeStanding;
 import io.quorate.v1.NodeState;
+import io.quorate.v1.OldestTransaction;
 import io.quorate.v1.Partition;
 import io.quorate.v1.ReplicaRole;
 import io.quorate.v1.Scrub;

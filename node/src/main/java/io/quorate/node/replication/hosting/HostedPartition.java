@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.hosting;
 
-import io.quorate.node.api.OpenTransaction;
-import java.util.Collection;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Compaction;
 import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
@@ -19,6 +18,7 @@ import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;

@@ -49,7 +49,7 @@ final class GroupViews {
                 followers(core, tickMillis),
                 (long) core.ticksWithoutCommit() * tickMillis,
                 Optional.empty(),
- Optional.empty());
+                Optional.empty());
     }
 
     private static ReplicaRole role(Replica replica) {

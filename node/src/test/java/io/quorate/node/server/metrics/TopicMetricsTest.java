@@ -4,12 +4,12 @@ package io.quorate.node.server.metrics;
 import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.quorate.node.api.ClusterView.TransactionView;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
+import io.quorate.node.api.ClusterView.TransactionView;
 import io.quorate.node.api.CompactionStatus;
 import java.util.List;
 import java.util.Map;

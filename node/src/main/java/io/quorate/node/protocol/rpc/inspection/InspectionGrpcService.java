@@ -7,7 +7,6 @@ import static io.quorate.v1.ListOrder.LIST_ORDER_LAG;
 import static io.quorate.v1.ListOrder.LIST_ORDER_NAME;
 import static io.quorate.v1.ListOrder.LIST_ORDER_RATE;
 
-import io.quorate.node.cluster.security.Operation;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
@@ -18,6 +17,7 @@ import io.quorate.node.cluster.inspection.Inspector;
 import io.quorate.node.cluster.inspection.Page;
 import io.quorate.node.cluster.inspection.Visibility;
 import io.quorate.node.cluster.inspection.Watch;
+import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.access.Right;
 import io.quorate.node.protocol.rpc.Answers;
@@ -255,7 +255,8 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
         }
     }
 
-    private record Outlet(ServerCallStreamObserver<WatchClusterResponse> client, Visibility sees) implements Watch.Sink {
+    private record Outlet(ServerCallStreamObserver<WatchClusterResponse> client, Visibility sees)
+            implements Watch.Sink {
         @Override
         public boolean isReady() {
             return client.isReady();
