@@ -11,6 +11,8 @@ import io.quorate.node.protocol.rpc.TopicCursor;
 import io.quorate.node.protocol.rpc.TopicRecords;
 import io.quorate.v1.Consistency;
 import io.quorate.v1.FindOffsetRequest;
+import io.quorate.v1.GetTailRequest;
+import io.quorate.v1.GetTailResponse;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.PartitionCoverage;
 import io.quorate.v1.ReadRequest;
@@ -88,7 +90,6 @@ final class ReadPlan {
 
     private final ReadTopicRequest request;
     private final long groupId;
-    private boolean isCompacted;
     private Optional<SessionToken> session = Optional.empty();
 
     /** The worst of all partitions; empty if one of them can prove no bound. */
@@ -100,9 +101,6 @@ final class ReadPlan {
         int count = topic.getPartitionsCount();
         this.request = request;
         this.groupId = topic.getPartitions(0).getGroupId();
-        this.isCompacted = topic.getSettingsList().stream()
-                .anyMatch(setting -> setting.getKey().equals("compaction")
-                        && setting.getValue().equals("on"));
         this.cursor = TopicCursor.parse(request.getCursor(), topic.getName(), groupId, count);
         TopicRecords.partitions(request.getPartitionsList(), topic.getName(), count)
                 .forEach(partition -> ranges.add(new Range(topic, partition)));
@@ -110,26 +108,51 @@ final class ReadPlan {
 
     /** @param promisesEnd whether {@link #promiseEndCursor} will be called */
     void locate(TopicCalls topicCalls, boolean promisesEnd, Runnable then, Consumer<Problem> onRefused) {
+        boolean isPage = promisesEnd && request.getMaxRecords() > 0;
         topicCalls.forEach(ranges, this::locate, () -> refusal.or(this::whyChanged)
                 .or(this::whyOutOfRange)
                 .or(this::whyDeletesMissed)
-                .ifPresentOrElse(onRefused, () -> {
-                    Runnable share = () -> refusal.ifPresentOrElse(onRefused, () -> {
-                        shareMaxRecords();
-                        then.run();
-                    });
-                    if (promisesEnd && request.getMaxRecords() > 0 && mayHaveHoles()) {
-                        refusal = whyNoPage();
-                        topicCalls.forEach(ranges, this::passAborted, share);
-                    } else {
-                        share.run();
-                    }
-                }));
+                .ifPresentOrElse(
+                        onRefused,
+                        () -> topicCalls.forEach(
+                                ranges.stream()
+                                        .filter(range -> isPage && range.mayHaveHoles)
+                                        .toList(),
+                                this::beginPage,
+                                () -> refusal.ifPresentOrElse(onRefused, () -> {
+                                    shareMaxRecords();
+                                    then.run();
+                                }))));
+    }
+
+    /** Refuses the holes of compaction, which may empty a page after its cursor was promised. */
+    private void beginPage(Range range, NodeCalls calls, Runnable done) {
+        // Without `committed`, aborted records are no holes.
+        GetTailRequest tail = GetTailRequest.newBuilder()
+                .setTopic(request.getTopic())
+                .setPartition(range.partition)
+                .setConsistency(levelWithoutSession())
+                .build();
+        Consumer<GetTailResponse> onTail = marks -> {
+            if (marks.getMayHaveHoles()) {
+                refusal = Optional.of(Problem.of(Refusal.of(
+                                Reason.INVALID_ARGUMENT,
+                                "maxRecords: a compacted topic has no pages of lines; ask with Accept: application/json,"
+                                        + " or read one partition")
+                        .with("field", "maxRecords")));
+            }
+            passAborted(range, calls, done);
+        };
+        calls.ask(LogServiceGrpc.getGetTailMethod(), tail, onTail, problem -> refuse(range, problem, done));
+    }
+
+    private Consistency levelWithoutSession() {
+        return isLinearizable() ? request.getConsistency() : Consistency.CONSISTENCY_LOCAL;
     }
 
     /** Moves the start to the next record. A promised cursor counts offsets, and an empty page looks like the end. */
     private void passAborted(Range range, NodeCalls calls, Runnable done) {
-        if (refusal.isPresent() || !range.mayHaveHoles || range.isRead()) {
+        if (refusal.isPresent() || range.isRead()) {
             done.run();
             return;
         }
@@ -140,7 +163,7 @@ final class ReadPlan {
                 .setLimit(1)
                 .setMaxValueBytes(0)
                 .setCommitted(request.getCommitted())
-                .setConsistency(isLinearizable() ? request.getConsistency() : Consistency.CONSISTENCY_LOCAL)
+                .setConsistency(levelWithoutSession())
                 .build();
         Consumer<SearchResponse> onFound = found -> {
             PartitionCoverage covered = found.getPartitions(0);
@@ -166,10 +189,6 @@ final class ReadPlan {
     private void refuse(Range range, Problem problem, Runnable done) {
         refusal = Optional.of(problem.with("partition", range.partition));
         done.run();
-    }
-
-    private boolean mayHaveHoles() {
-        return ranges.stream().anyMatch(range -> range.mayHaveHoles);
     }
 
     private void locate(Range range, NodeCalls calls, Runnable done) {
@@ -263,7 +282,6 @@ final class ReadPlan {
             cursor.setSweptOffset(range.partition, range.sweptOffset);
         }
         range.mayHaveHoles = marks.getMayHaveHoles();
-        isCompacted |= marks.getFloor() > 0;
         if (marks.hasSessionToken()) {
             session =
                     Optional.of(session.orElse(SessionToken.EMPTY).merge(SessionToken.parse(marks.getSessionToken())));
@@ -405,23 +423,12 @@ final class ReadPlan {
         return end.toText();
     }
 
-    /** Compaction may empty a page after its cursor was promised. */
-    private Optional<Problem> whyNoPage() {
-        return isCompacted
-                ? Optional.of(Problem.of(Refusal.of(
-                                Reason.INVALID_ARGUMENT,
-                                "maxRecords: a compacted topic has no pages of lines; ask with Accept: application/json,"
-                                        + " or read one partition")
-                        .with("field", "maxRecords")))
-                : Optional.empty();
-    }
-
     /** The records up to the promised cursor; empty if offsets do not count them. */
     OptionalLong recordsToRead() {
         long offsets = ranges.stream()
                 .mapToLong(range -> range.endOffset - range.nextOffset)
                 .sum();
-        return mayHaveHoles() ? OptionalLong.empty() : OptionalLong.of(offsets);
+        return ranges.stream().anyMatch(range -> range.mayHaveHoles) ? OptionalLong.empty() : OptionalLong.of(offsets);
     }
 
     /** The records after the cursor, as far as they are known. A hole counts until the cursor has passed it. */
