@@ -26,6 +26,7 @@ public final class SentTransaction {
     /** Its batches that are in a log, and that no marker has ended yet. */
     private final Set<SentBatch> open = new LinkedHashSet<>();
 
+    private Runnable onCommitted = () -> {};
     private boolean isCommitAsked;
     private boolean hasCommitted;
 
@@ -50,6 +51,11 @@ public final class SentTransaction {
     public void add(SentBatch batch) {
         batches.add(batch);
         batch.joins(this);
+    }
+
+    /** Runs the check once, when a commit becomes known. */
+    public void whenCommitted(Runnable check) {
+        onCommitted = check;
     }
 
     /** The writer has all its acknowledgements, and sends its commit. */
@@ -107,6 +113,9 @@ public final class SentTransaction {
         if (witness == null) {
             witness = by;
             hasCommitted = commit;
+            if (commit) {
+                onCommitted.run();
+            }
         }
     }
 

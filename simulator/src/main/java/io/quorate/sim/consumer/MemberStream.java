@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** One stream from a member to a node. It remembers when each heartbeat was sent, because the lease counts from then. */
-final class MemberStream {
+public final class MemberStream {
     private final ClientPort port;
     private final VirtualTime time;
     /** By sequence; the hello is the first. */
@@ -24,13 +24,13 @@ final class MemberStream {
     private Optional<GroupMembers.Stream> atNode = Optional.empty();
     private long acknowledged = -1;
 
-    MemberStream(ClientPort port, VirtualTime time) {
+    public MemberStream(ClientPort port, VirtualTime time) {
         this.port = port;
         this.time = time;
     }
 
     /** The listeners run as events of the client. */
-    void open(Hello hello, Consumer<Update> onUpdate, Consumer<Refusal> onRefusal) {
+    public void open(Hello hello, Consumer<Update> onUpdate, Consumer<Refusal> onRefusal) {
         GroupMembers.Sink sink = new GroupMembers.Sink() {
             @Override
             public void onUpdate(Update update) {
@@ -53,13 +53,13 @@ final class MemberStream {
                 sink::onRefused);
     }
 
-    void beat(long generation, List<Long> held) {
+    public void beat(long generation, List<Long> held) {
         Heartbeat heartbeat = new Heartbeat(sentNanos.size(), generation, held);
         sentNanos.add(time.nowNanos());
         port.send(door -> atNode.ifPresent(stream -> stream.heartbeat(heartbeat)));
     }
 
-    ClientPort port() {
+    public ClientPort port() {
         return port;
     }
 
@@ -67,7 +67,7 @@ final class MemberStream {
         return port.node().id().value();
     }
 
-    boolean isAnswered() {
+    public boolean isAnswered() {
         return acknowledged >= 0;
     }
 
@@ -80,12 +80,12 @@ final class MemberStream {
     }
 
     /** How long the oldest unacknowledged message has waited; 0 if there is none. */
-    long overdueNanos() {
+    public long overdueNanos() {
         return acknowledged + 1 < sentNanos.size() ? time.nowNanos() - sentNanos(acknowledged + 1) : 0;
     }
 
     /** @param noticed whether the node learns that the stream has ended */
-    void close(boolean noticed) {
+    public void close(boolean noticed) {
         if (noticed) {
             port.hangUp(() -> atNode.ifPresent(GroupMembers.Stream::close));
         } else {

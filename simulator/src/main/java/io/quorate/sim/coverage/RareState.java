@@ -237,6 +237,8 @@ public enum RareState {
     ABORTED_RECORDS_SKIPPED,
     /** A committed reader skipped records whose abort is in a page. */
     PAGED_RECORDS_SKIPPED,
+    COPIED_BY_OWN_MEMBER(400),
+    COPIED_BY_KAFKA_MEMBER(400),
 
     // From here on, only the runs with an operator reach the states.
     OPERATOR_WAS_REFUSED(60),

@@ -144,6 +144,8 @@ public enum Invariant {
     ANSWERED_OUTCOME_IS_TRUE,
     /** No transaction begins in a partition after its end, or before the end of its producer's last one. */
     NO_TRANSACTION_HANGS,
+    /** A group that commits its offsets in transactions commits one output for each record below them, and no other. */
+    EACH_INPUT_HAS_ONE_OUTPUT,
     /** No node accepts a batch of a user, or delivers records to it, if the user never had the right. */
     SERVED_ONLY_WITH_THE_RIGHT,
     /** Five seconds after a rule, token or user was revoked, no node serves records by it, even if it is cut off. */

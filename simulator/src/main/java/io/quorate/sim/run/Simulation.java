@@ -200,7 +200,7 @@ public final class Simulation {
                 : Optional.empty();
         table.ifPresent(workload::giveFirstTopicTo);
         transactions = scenario.hasTransactions()
-                ? Optional.of(new TransactionClients(nodes, workload, clients, transactionPrng))
+                ? Optional.of(new TransactionClients(nodes, workload, clients, consumers.isEmpty(), transactionPrng))
                 : Optional.empty();
         transactions.ifPresent(workload::add);
         Prng lingerPrng = new Prng(scenario.seed() ^ LINGER_SALT);

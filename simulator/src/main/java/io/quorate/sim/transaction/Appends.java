@@ -56,6 +56,7 @@ final class Appends {
         List<SentBatch> batches = List.copyOf(outstanding);
         shared.mishaps()
                 .send(
+                        port,
                         () -> port.open(
                                 Actions.append(partition.topic()),
                                 api -> append(port, api, batches),

@@ -68,6 +68,7 @@ final class Line {
             }
             ClientPort port = over.port();
             mishaps.send(
+                    port,
                     () -> port.<T>ask(
                             action,
                             (grant, done) -> request.run(grant.node(), over.connection(), done),
@@ -90,7 +91,12 @@ final class Line {
                     attempt();
                 }));
             });
-            clients.timeout(() -> ifFirst(mine, () -> reconnect(0)));
+            Runnable giveUp = () -> ifFirst(mine, () -> reconnect(0));
+            if (port.isReset()) {
+                giveUp.run();
+            } else {
+                clients.timeout(giveUp);
+            }
         }
 
         private void onAnswer(Result<T> result) {

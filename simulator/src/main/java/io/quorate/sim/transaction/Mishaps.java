@@ -2,6 +2,7 @@
 package io.quorate.sim.transaction;
 
 import io.quorate.raft.Prng;
+import io.quorate.sim.workload.ClientPort;
 import io.quorate.sim.workload.Clients;
 
 /** Delays requests and loses answers between the writers and the nodes, until the faults end. */
@@ -17,7 +18,7 @@ final class Mishaps {
     Mishaps(Clients clients, Prng prng) {
         this.clients = clients;
         this.prng = prng;
-        this.percent = prng.nextInt(4) * 7;
+        this.percent = prng.nextInt(4) * 12;
     }
 
     void end() {
@@ -34,7 +35,7 @@ final class Mishaps {
      *
      * @param giveUp may run after the answer, and more than once
      */
-    void send(Runnable send, Runnable giveUp) {
+    void send(ClientPort port, Runnable send, Runnable giveUp) {
         int drawn = prng.nextInt(100);
         if (drawn < percent * 2 / 3) {
             underWay++;
@@ -46,7 +47,8 @@ final class Mishaps {
         } else {
             send.run();
         }
-        if (drawn < percent) {
+        // A socket tells at once that its node is down.
+        if (drawn < percent || port.isReset()) {
             clients.after(prng.nextInt(IMPATIENCE_MILLIS_MAX), "connection-breaks", giveUp);
         } else {
             clients.timeout(giveUp);

@@ -5,6 +5,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TransactionApi;
 import io.quorate.node.api.TransactionDescription;
 import io.quorate.node.api.TransactionSettings;
+import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.door.access.Actions;
 import io.quorate.raft.Prng;
 import io.quorate.sim.check.GroupOracle;
@@ -20,14 +21,16 @@ import io.quorate.sim.workload.Workload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Draws the limits of transactions, and starts and stops their writers, their readers and an operator. */
+/** Draws the limits of transactions, and starts and stops their writers, readers and copiers, and an operator. */
 public final class TransactionClients implements Workload.Addition {
     /** Longer than all jumps of clocks together. */
-    private static final long NEVER_MILLIS = 1L << 40;
+    private static final long NEVER_MILLIS = 1L << 45;
 
+    private static final int HOUR_MILLIS = 3_600_000;
     private static final int HEAD_START_MILLIS_MAX = 4_000;
     private static final int TRANSACTIONS_PER_WRITER = 16;
     private static final int LAST_TIMEOUT_MILLIS = 10_000;
@@ -39,6 +42,7 @@ public final class TransactionClients implements Workload.Addition {
     private final Clients clients;
     private final Prng prng;
     private final Shared shared;
+    private final Optional<Copiers> copiers;
     private final int names;
     private final int headStartMillis;
     private final List<TransactionWriter> writers = new ArrayList<>();
@@ -49,12 +53,17 @@ public final class TransactionClients implements Workload.Addition {
     private boolean hasCommitted;
     private boolean finished;
 
-    public TransactionClients(List<SimulatedNode> nodes, Workload workload, Clients clients, Prng prng) {
+    /** @param mayUseGroups false if other clients choose the settings of consumer groups, with which offsets may expire */
+    public TransactionClients(
+            List<SimulatedNode> nodes, Workload workload, Clients clients, boolean mayUseGroups, Prng prng) {
         this.workload = workload;
         this.clients = clients;
         this.prng = prng;
         this.shared = new Shared(clients, new Mishaps(clients, prng.split()), new TreeMap<>());
-        this.names = 2 + prng.nextInt(2);
+        this.copiers = mayUseGroups && prng.nextInt(5) < 2
+                ? Optional.of(new Copiers(workload, shared, prng.split()))
+                : Optional.empty();
+        this.names = copiers.isPresent() ? 1 : 2 + prng.nextInt(2);
         // In some runs the faults hit the creation of the coordinators.
         this.headStartMillis = prng.nextInt(6) == 0 ? 0 : HEAD_START_MILLIS_MAX;
         TransactionSettings usual = TransactionSettings.DEFAULT;
@@ -64,10 +73,14 @@ public final class TransactionClients implements Workload.Addition {
                 usual.maxParticipants(),
                 prng.nextInt(4) == 0 ? 500 : NEVER_MILLIS,
                 // An inquiry would hide an end that is lost.
-                prng.nextInt(2) == 0 ? 50 : NEVER_MILLIS,
+                prng.nextInt(2) == 0 ? 50 : HOUR_MILLIS,
                 prng.nextInt(6) == 0 ? 2 : usual.maxOpen(),
                 2 + prng.nextInt(3));
         nodes.forEach(node -> node.configure(settings));
+        if (copiers.isPresent()) {
+            GroupSettings groups = new GroupSettings(1, NEVER_MILLIS, NEVER_MILLIS, 0, Member.SESSION_MILLIS);
+            nodes.forEach(node -> node.configure(groups));
+        }
     }
 
     Shared shared() {
@@ -89,6 +102,7 @@ public final class TransactionClients implements Workload.Addition {
         for (int number = 0; number < names; number++) {
             startWriter(nameOf(number), TRANSACTIONS_PER_WRITER);
         }
+        copiers.ifPresent(Copiers::start);
         abortLater();
     }
 
@@ -99,9 +113,9 @@ public final class TransactionClients implements Workload.Addition {
     // ---- writers
 
     void startWriter(String name, int transactions) {
-        int timeoutMillis = finished ? LAST_TIMEOUT_MILLIS : 300 << prng.nextInt(4);
-        TransactionalProducer producer =
-                new TransactionalProducer(name, "x" + writers.size(), timeoutMillis, shared, prng.split());
+        int timeoutMillis = finished ? LAST_TIMEOUT_MILLIS : 250 << prng.nextInt(4);
+        TransactionalProducer producer = new TransactionalProducer(
+                name, "x" + writers.size(), prng.nextInt(2) == 0, timeoutMillis, shared, prng.split());
         TransactionWriter writer = new TransactionWriter(name, transactions, producer, this, prng.split());
         writers.add(writer);
         writer.start();
@@ -192,18 +206,21 @@ public final class TransactionClients implements Workload.Addition {
     public void finish() {
         finished = true;
         shared.mishaps().end();
+        copiers.ifPresent(Copiers::finish);
         // With a name of its own, it ends no transaction that a time-out must end.
         startWriter(nameOf(names), 1);
     }
 
     @Override
     public void checkAgain() {
-        // The final reads of each replica check the outcomes.
+        copiers.ifPresent(Copiers::checkAgain);
     }
 
     @Override
     public boolean isWriting() {
-        return shared.mishaps().hasLateRequests() || !writers.stream().allMatch(TransactionWriter::isDone);
+        return shared.mishaps().hasLateRequests()
+                || copiers.filter(Copiers::isWriting).isPresent()
+                || !writers.stream().allMatch(TransactionWriter::isDone);
     }
 
     @Override
@@ -211,12 +228,16 @@ public final class TransactionClients implements Workload.Addition {
         List<String> waiting = new ArrayList<>();
         if (isWriting()) {
             waiting.add("late requests or these writers are not done: "
-                    + writers.stream().filter(writer -> !writer.isDone()).toList());
+                    + writers.stream().filter(writer -> !writer.isDone()).toList()
+                    + copiers.map(Copiers::toString).orElse(""));
         }
         for (GroupOracle oracle : clients.checker().oracles()) {
             oracle.transactions().stream()
                     .flatMap(outcomes -> outcomes.open().stream())
                     .forEach(begin -> waiting.add("group " + oracle.groupId() + " has no end for " + begin));
+        }
+        if (waiting.isEmpty() && !copiers.map(Copiers::checkOffsets).orElse(true)) {
+            waiting.add("the copiers have no stable offsets");
         }
         return waiting;
     }

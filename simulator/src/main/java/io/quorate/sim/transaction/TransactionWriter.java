@@ -10,9 +10,9 @@ import io.quorate.sim.workload.Clients;
  */
 final class TransactionWriter {
     private static final int PAUSE_MILLIS_MAX = 15;
-    private static final int REST_MILLIS_MAX = 400;
+    private static final int REST_MILLIS_MAX = 200;
     private static final int ABORTS_ONE_IN = 4;
-    private static final int SLEEPS_ONE_IN = 16;
+    private static final int SLEEPS_ONE_IN = 12;
     private static final int SLEEP_MILLIS_MAX = 1_200;
 
     private final String name;

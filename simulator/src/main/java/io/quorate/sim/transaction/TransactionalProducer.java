@@ -3,6 +3,7 @@ package io.quorate.sim.transaction;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,7 @@ final class TransactionalProducer {
     private final Clients clients;
     private final Prng prng;
     private final Line line;
+    private final Line groupLine;
 
     /** By group id. */
     private final Map<Long, BatchMaker> makers = new TreeMap<>();
@@ -56,15 +59,16 @@ final class TransactionalProducer {
     private boolean hasEnlisted;
 
     /** @param label tells this producer from all others, also from those with its name */
-    TransactionalProducer(String name, String label, long timeoutMillis, Shared shared, Prng prng) {
+    TransactionalProducer(String name, String label, boolean isClassic, long timeoutMillis, Shared shared, Prng prng) {
         this.name = name;
         this.label = label;
-        this.isClassic = prng.nextInt(2) == 0;
+        this.isClassic = isClassic;
         this.timeoutMillis = timeoutMillis;
         this.shared = shared;
         this.clients = shared.clients();
         this.prng = prng;
         this.line = new Line(clients, shared.mishaps(), prng.split());
+        this.groupLine = new Line(clients, shared.mishaps(), prng.split());
     }
 
     /** The transaction that has begun last. */
@@ -115,6 +119,35 @@ final class TransactionalProducer {
                         }
                     }));
                 });
+    }
+
+    /** Stages offsets at the coordinator of the copiers' group, on the node's loop. */
+    interface Staging {
+        void run(
+                GroupApi groups,
+                TransactionRef transaction,
+                ProducerEpoch producer,
+                TransactionApi.Connection connection,
+                Consumer<Result<Boolean>> answer);
+    }
+
+    /** Adds offsets of this topic. After false, the transaction must be aborted. */
+    void stage(String topic, Staging staging, Consumer<Boolean> then) {
+        ProducerEpoch producer = transaction().producer();
+        TransactionRef named = new TransactionRef(name, !isClassic);
+        Action action = Actions.stageOffsets(name, Copiers.GROUP, Stream.of(topic));
+        enlist(
+                action,
+                (api, connection, done) -> api.enlistGroup(name, producer, Copiers.GROUP, connection, done),
+                then,
+                () -> groupLine.<Boolean>ask(
+                        action,
+                        (node, connection, done) -> node.groups()
+                                .orRefuse(done, groups -> staging.run(groups, named, producer, connection, done)),
+                        (result, isRepeated) -> result.ifOkOrElse(then, refusal -> {
+                            shared.requireValid("an offset of " + label, refusal);
+                            then.accept(false);
+                        })));
     }
 
     /** In version 2, the participant enlists itself. */
@@ -183,12 +216,10 @@ final class TransactionalProducer {
         if (commit) {
             clients.sightings().met(isRepeated ? RareState.COMMIT_REPEATED : RareState.TRANSACTION_COMMITTED);
         }
-        if (isClassic) {
-            // The answer to a classic end has no epoch. After a time-out, the next request tells that the old one is
-            // over.
-            return;
+        // The answer to a classic end has no epoch. After a time-out, the next request tells that the old one is over.
+        if (!isClassic) {
+            epoch = Optional.of(next);
         }
-        epoch = Optional.of(next);
     }
 
     private void onEndRefused(boolean commit, boolean isRepeated, Refusal refusal, Consumer<Boolean> then) {

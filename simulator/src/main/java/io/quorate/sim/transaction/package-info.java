@@ -10,6 +10,7 @@
  *   <li>{@code TransactionWriter} and {@code CommittedRead}: the actors
  *   <li>{@code TransactionalProducer}: the client's side of both protocols
  *   <li>{@code Line}, {@code Appends} and {@code Mishaps}: requests that come late or twice
+ *   <li>{@code Copiers}, {@code Copier} and {@code Member}: a consumer group that commits its offsets in transactions
  * </ol>
  */
 @NullMarked
