@@ -53,11 +53,7 @@ def show(error, record):
 def produce():
     config = connection() | {"compression.type": OPTIONS.get("compression", "none")}
     config["enable.idempotence"] = OPTIONS.get("idempotent", "true")
-    if "transaction" in OPTIONS:
-        config["transactional.id"] = OPTIONS["transaction"]
     producer = Producer(config)
-    if "transaction" in OPTIONS:
-        producer.init_transactions()
 
     def send():
         for key, value in records():
@@ -82,6 +78,33 @@ def consume():
                 raise KafkaException(record.error())
             show(None, record)
     consumer.close()
+
+
+class Transactor:
+    def __init__(self):
+        # A fatal error is the answer to a command here.
+        self.producer = Producer(connection() | {"transactional.id": OPTIONS["transaction"], "error_cb": lambda _: None})
+        self.producer.init_transactions()
+        self.is_open = False
+
+    def send(self, *keys):
+        if not self.is_open:
+            self.producer.begin_transaction()
+            self.is_open = True
+        results = []
+        for key in keys:
+            self.producer.produce(OPTIONS["topic"], "value", key, on_delivery=lambda error, _: results.append(error))
+        self.producer.flush()
+        if any(results):
+            raise KafkaException(next(filter(None, results)))
+
+    def commit(self):
+        self.producer.commit_transaction()
+        self.is_open = False
+
+    def abort(self):
+        self.producer.abort_transaction()
+        self.is_open = False
 
 
 def result(futures):
@@ -123,4 +146,4 @@ class Administrator:
         result(self.admin.delete_topics([topic]))
 
 
-main(produce, consume, Administrator)
+main(produce, consume, Administrator, Transactor)

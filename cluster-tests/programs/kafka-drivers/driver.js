@@ -15,6 +15,9 @@ export const tls = options.ca && { ca: file('ca'), cert: file('cert'), key: file
 
 export const say = (...words) => console.log(words.join(' '));
 
+/** These clients commit only the offsets of records. So a reader of committed records reports where it is among its errors. */
+export const reportPosition = (partition, offset) => options.isolation && console.error(`partition ${partition} is at ${offset}.`);
+
 export const endOfInput = () => text(process.stdin);
 
 /** Yields the records that have arrived, without waiting for more. */
@@ -34,7 +37,24 @@ export function acknowledged(records, partition, baseOffset) {
     .forEach(({ key, value }, index) => say(partition, Number(baseOffset) + index, key, value));
 }
 
-export async function main(produce, consume, administrator) {
+/** `transactor` gives a function that begins a transaction with `send(records)`, `commit()` and `abort()`. */
+export async function main(produce, consume, administrator, transactor) {
+  async function transact() {
+    const begin = await transactor();
+    let open;
+    for await (const line of createInterface({ input: process.stdin })) {
+      const [command, ...keys] = line.split(' ');
+      try {
+        open ??= await begin();
+        await open[command](keys.map((key) => ({ key, value: 'value', partition: key % PARTITIONS })));
+        if (command !== 'send') open = undefined;
+        say('done');
+      } catch (error) {
+        say('failed', inspect(error, { depth: 8 }).replaceAll('\n', ' '));
+      }
+    }
+  }
+
   async function administer() {
     const admin = await administrator();
     for await (const line of createInterface({ input: process.stdin })) {
@@ -44,7 +64,7 @@ export async function main(produce, consume, administrator) {
   }
 
   try {
-    await { produce, consume, administer }[process.argv[2]]();
+    await { produce, consume, transact, administer }[process.argv[2]]();
     process.stdout.write('', () => process.exit(0));
   } catch (error) {
     console.error(inspect(error, { depth: 8 }));

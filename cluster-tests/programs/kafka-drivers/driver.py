@@ -28,7 +28,17 @@ def end_of_input():
     return ended
 
 
-def main(produce, consume, administrator):
+def main(produce, consume, administrator, transactor=None):
+    def transact():
+        producer = transactor()
+        for line in sys.stdin:
+            command, *keys = line.split()
+            try:
+                getattr(producer, command)(*keys)
+                say("done")
+            except Exception as error:
+                say("failed", error)
+
     def administer():
         admin = administrator()
         for line in sys.stdin:
@@ -36,4 +46,4 @@ def main(produce, consume, administrator):
             answer = getattr(admin, command)(*arguments)
             say("done" if answer is None else answer)
 
-    {"produce": produce, "consume": consume, "administer": administer}[sys.argv[1]]()
+    {"produce": produce, "consume": consume, "transact": transact, "administer": administer}[sys.argv[1]]()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Drives KafkaJS.
 import kafkajs from 'kafkajs';
-import { acknowledged, batches, endOfInput, main, options, say, tls } from './driver.js';
+import { acknowledged, batches, endOfInput, main, options, reportPosition, say, tls } from './driver.js';
 
 const { CompressionTypes, ConfigResourceTypes, Kafka, Partitioners, logLevel } = kafkajs;
 
@@ -19,13 +19,8 @@ const kafka = new Kafka({
 });
 
 async function produce() {
-  const producer = kafka.producer({
-    idempotent: true,
-    transactionalId: options.transaction,
-    createPartitioner: Partitioners.DefaultPartitioner,
-  });
+  const producer = kafka.producer({ idempotent: true, createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();
-  if (options.transaction) await producer.transaction();
   const compression = options.compression === 'gzip' ? CompressionTypes.GZIP : CompressionTypes.None;
   // Its retry goes by broker: it skips a new leader that has answered for another partition. So a call has one partition.
   async function send([partition, messages]) {
@@ -46,11 +41,21 @@ async function consume() {
     retry: { maxRetryTime: 1000 },
     sessionTimeout: 6000,
   });
+  consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload }) => reportPosition(payload.partition, Number(payload.lastOffset) + 1));
   await consumer.connect();
   await consumer.subscribe({ topic: options.topic, fromBeginning: true });
   await consumer.run({ eachMessage: async ({ partition, message }) => say(partition, message.offset, message.key, message.value) });
   await endOfInput();
   await consumer.disconnect();
+}
+
+async function transactor() {
+  const producer = kafka.producer({ idempotent: true, transactionalId: options.transaction, createPartitioner: Partitioners.DefaultPartitioner });
+  await producer.connect();
+  return async () => {
+    const open = await producer.transaction();
+    return { send: (messages) => open.send({ topic: options.topic, messages }), commit: () => open.commit(), abort: () => open.abort() };
+  };
 }
 
 async function administrator() {
@@ -76,4 +81,4 @@ async function administrator() {
   };
 }
 
-await main(produce, consume, administrator);
+await main(produce, consume, administrator, transactor);

@@ -25,6 +25,25 @@ case $verb in
     kill $!
     wait $!
     ;;
+  transact)
+    # A run of kcat is one transaction. It commits when its input ends, unless it has got a signal.
+    while read -r command keys; do
+      if [[ ! -v open ]]; then
+        exec 3> >(exec "${kcat[@]}" -P -t "${option[topic]}" -K ' ' >&2)
+        open=$!
+      fi
+      if [[ $command == send ]]; then
+        # It reads whole blocks, and skips empty lines.
+        { printf '%s value\n' $keys; printf '\n%.0s' {1..8192}; } >&3
+        echo done
+      else
+        [[ $command == commit ]] || kill $open
+        exec 3>&-
+        if wait $open; then echo done; else echo failed; fi
+        unset open
+      fi
+    done
+    ;;
   administer)
     while read -r command topic; do
       case $command in

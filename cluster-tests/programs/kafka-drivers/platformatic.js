@@ -10,7 +10,7 @@ import {
   Producer,
   stringSerializers,
 } from '@platformatic/kafka';
-import { acknowledged, batches, endOfInput, main, options, say, tls } from './driver.js';
+import { acknowledged, batches, endOfInput, main, options, reportPosition, say, tls } from './driver.js';
 
 const connection = {
   clientId: 'platformatic',
@@ -27,9 +27,7 @@ async function produce() {
     serializers: stringSerializers,
     idempotent: true,
     compression: options.compression ?? 'none',
-    ...(options.transaction && { transactionalId: options.transaction }),
   });
-  if (options.transaction) await producer.beginTransaction();
   for await (const records of batches()) {
     const { offsets } = await producer.send({ messages: records.map((record) => ({ ...record, topic: options.topic })) });
     offsets.forEach(({ partition, offset }) => acknowledged(records, partition, offset));
@@ -45,6 +43,7 @@ async function consume() {
   do {
     stream = await consumer.consume({ topics: [options.topic], mode: 'committed', fallbackMode: 'earliest' });
     stream.on('data', ({ partition, offset, key, value }) => say(partition, offset, key, value));
+    stream.on('fetch', () => stream.offsetsToFetch.forEach((offset, key) => reportPosition(key.split(':').at(-1), offset)));
     // A stream fails if one of its partitions gets another leader while the old one lives. The application opens a new one.
     broken = await Promise.race([ended, once(stream, 'error')]);
     if (broken) console.error(broken[0].message);
@@ -52,6 +51,19 @@ async function consume() {
   // Closing waits for a commit that is under way, but not for the next one.
   while (stream.offsetsToCommit.size > 0) await once(stream, 'autocommit');
   await consumer.close(true);
+}
+
+function transactor() {
+  // Its timeout for requests, 5 s by default, is that of transactions too.
+  const producer = new Producer({ ...connection, serializers: stringSerializers, idempotent: true, transactionalId: options.transaction, timeout: 60000 });
+  return async () => {
+    const open = await producer.beginTransaction();
+    return {
+      send: (records) => open.send({ messages: records.map((record) => ({ ...record, topic: options.topic })) }),
+      commit: () => open.commit(),
+      abort: () => open.abort(),
+    };
+  };
 }
 
 function administrator() {
@@ -82,4 +94,4 @@ function administrator() {
   };
 }
 
-await main(produce, consume, administrator);
+await main(produce, consume, administrator, transactor);

@@ -203,6 +203,7 @@ class KafkaTransactionsTest {
             assertEquals(List.of(0L, 1L), offsets(all));
             assertEquals(List.of(1L, 2L), List.of(all.lastStableOffset(), all.highWatermark()));
             assertEquals(List.of(0L), offsets(only(RawFetch.call(reader, committedFrom(0)))));
+            assertEquals(List.of(), offsets(only(RawFetch.call(reader, committedFrom(2)))), "beyond the stable offset");
             assertEquals(List.of(1L, 2L), List.of(endOffset(COMMITTED, -1), endOffset((byte) 0, -1)));
             assertEquals(List.of(-1L, 1L), List.of(endOffset(COMMITTED, 2_000), endOffset((byte) 0, 2_000)));
             reader.send(committedFrom(1).setMaxWaitMs(LONG_MILLIS), RawFetch.BY_NAME);

@@ -3,7 +3,6 @@ package io.quorate.kafka.clients;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.params.provider.EnumSource.Mode.MATCH_NONE;
 
@@ -15,6 +14,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -27,6 +30,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("kafka-clients")
 @DisplayName("A client of Kafka")
 class ClientsTest {
+    /** KafkaJS knows no PRODUCER_FENCED, and gets INVALID_PRODUCER_EPOCH. */
+    private static final Pattern FENCED = Pattern.compile("(?i)fenced|old epoch");
+
     private static TestCluster cluster;
 
     @BeforeAll
@@ -145,19 +151,121 @@ class ClientsTest {
     @EnumSource(
             mode = MATCH_NONE,
             names = {".*KIP_848", "TOOLS", "PYTHON3_KAFKA"})
-    @DisplayName("that wants transactions fails without waiting for its timeout, and says why")
+    @DisplayName("commits, aborts and is fenced, and reads committed records past an aborted end")
     void transaction(Client client) throws IOException {
-        NumberedTopic topic = NumberedTopic.create(cluster, 1);
-        try (Driver producer = topic.start(client, "produce", "transaction=payments")) {
-            topic.feed(producer, 1);
+        NumberedTopic topic = NumberedTopic.create(cluster, 3);
+        try (Driver consumer = topic.start(client, "consume", "isolation=read_committed");
+                Driver first = transactor(client, topic)) {
+            send(first, topic, 0);
+            assertEquals("done", first.ask("commit"), first::errors);
+            send(first, topic, 10);
+            assertEquals("done", first.ask("abort"), first::errors);
+            send(first, topic, 20);
+            assertEquals("done", first.ask("commit"), first::errors);
+            send(first, topic, 30);
 
-            assertNotEquals(0, producer.end());
-            // KafkaJS shows only the name of the error.
-            String reason =
-                    client == Client.KAFKAJS ? "Transactional Id authorization failed" : "Quorate has no transactions";
-            assertTrue(producer.errors().contains(reason), producer::errors);
-            assertEquals(List.of(), topic.log());
+            try (Driver second = transactor(client, topic)) {
+                send(second, topic, 40);
+
+                String answer = first.ask("commit");
+                assertTrue(answer.startsWith("failed"), answer);
+                assertTrue(FENCED.matcher(answer + first.errors()).find(), answer + first.errors());
+
+                assertEquals("done", second.ask("abort"), second::errors);
+                send(second, topic, 50);
+                assertEquals("done", second.ask("commit"), second::errors);
+                consumer.await(
+                        "it has the last commit", () -> numbersOf(consumer).containsAll(tensFrom(50)));
+                send(second, topic, 60);
+                assertEquals("done", second.ask("abort"), second::errors);
+                second.finish();
+            }
+            first.finish();
+            consumer.await("it has reached the end", () -> isAtTheEnd(client, consumer, topic));
+            consumer.finish();
+
+            assertEquals(tensFrom(0, 20, 50), numbersOf(consumer));
         }
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource(names = {"JAVA_3_9", "JAVA_4_4", "CONFLUENT"})
+    @DisplayName("whose transaction the cluster has aborted fails to commit or send, and goes on after an abort")
+    void abortedTransaction(Client client) throws IOException {
+        NumberedTopic topic = NumberedTopic.create(cluster, 3);
+        try (Driver producer = transactor(client, topic)) {
+            int first = 0;
+            for (String command : List.of("commit", "send 99")) {
+                send(producer, topic, first);
+                cluster.client().transactions().abort(topic.name);
+                producer.await(
+                        "all partitions have the abort", () -> cluster.client().transactions().listUnfinished().stream()
+                                .noneMatch(each -> each.transactionalId().equals(topic.name)));
+
+                String answer = producer.ask(command);
+
+                assertTrue(answer.startsWith("failed"), answer);
+                assertEquals("done", producer.ask("abort"), producer::errors);
+                first += 10;
+            }
+            send(producer, topic, first);
+            assertEquals("done", producer.ask("commit"), producer::errors);
+            producer.finish();
+        }
+        assertEquals(
+                tensFrom(20), topic.log().stream().map(Seen::number).sorted().toList());
+    }
+
+    @Test
+    @DisplayName("for the command line lists, describes and aborts a transaction")
+    void transactionTool() throws IOException {
+        NumberedTopic topic = NumberedTopic.create(cluster, 1);
+        try (Driver tool = topic.start(Client.TOOLS, "administer");
+                Driver producer = transactor(Client.JAVA_4_4, topic)) {
+            send(producer, topic, 0);
+            assertEquals("Ongoing", tool.ask("state " + topic.name));
+            assertEquals(topic.name + "-0", tool.ask("participants " + topic.name));
+
+            tool.ask("abort " + topic.name + " 0");
+
+            assertTrue(tool.ask("state " + topic.name).endsWith("Abort"));
+            tool.finish();
+            producer.finish();
+        }
+    }
+
+    private static Driver transactor(Client client, NumberedTopic topic) throws IOException {
+        return topic.start(client, "transact", "transaction=" + topic.name);
+    }
+
+    /** Sends the ten records from this number on. All lower numbers were sent before. */
+    private static void send(Driver producer, NumberedTopic topic, int first) {
+        String keys = tensFrom(first).stream().map(String::valueOf).collect(Collectors.joining(" "));
+        assertEquals("done", producer.ask("send " + keys), producer::errors);
+        // kcat does not tell when it has sent them.
+        producer.await(
+                "the log has the records",
+                () -> LongStream.of(topic.endOffsets()).sum() == first + 10);
+    }
+
+    private static boolean isAtTheEnd(Client client, Driver consumer, NumberedTopic topic) {
+        if (client != Client.KAFKAJS && client != Client.PLATFORMATIC) {
+            return topic.isCommitted();
+        }
+        long[] ends = topic.endOffsets();
+        return IntStream.range(0, ends.length)
+                .allMatch(each -> consumer.errors().contains("partition " + each + " is at " + ends[each] + "."));
+    }
+
+    private static List<Integer> tensFrom(int... firsts) {
+        return IntStream.of(firsts)
+                .flatMap(first -> IntStream.range(first, first + 10))
+                .boxed()
+                .toList();
+    }
+
+    private static List<Integer> numbersOf(Driver consumer) {
+        return Seen.by(consumer).stream().map(Seen::number).sorted().toList();
     }
 
     @Test

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -29,6 +28,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
@@ -54,17 +54,14 @@ public final class JavaDriver implements Callable<Void> {
         switch (verb) {
             case "produce" -> produce();
             case "consume" -> consume();
+            case "transact" -> transact();
             default -> administer();
         }
         return null;
     }
 
     private void produce() throws IOException, InterruptedException, ExecutionException {
-        Properties config = options.producer();
-        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
-            if (config.containsKey("transactional.id")) {
-                producer.initTransactions();
-            }
+        try (var producer = new KafkaProducer<>(options.producer(), new StringSerializer(), new StringSerializer())) {
             List<Future<?>> sent = new ArrayList<>();
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 String text = line;
@@ -82,6 +79,36 @@ public final class JavaDriver implements Callable<Void> {
             }
             for (Future<?> record : sent) {
                 record.get();
+            }
+        }
+    }
+
+    private void transact() throws IOException, InterruptedException {
+        try (var producer = new KafkaProducer<>(options.producer(), new StringSerializer(), new StringSerializer())) {
+            producer.initTransactions();
+            boolean isOpen = false;
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+                List<String> words = List.of(line.split(" ", -1));
+                try {
+                    if (!isOpen) {
+                        producer.beginTransaction();
+                        isOpen = true;
+                    }
+                    switch (words.get(0)) {
+                        case "commit" -> producer.commitTransaction();
+                        case "abort" -> producer.abortTransaction();
+                        default -> {
+                            for (String key : words.subList(1, words.size())) {
+                                producer.send(new ProducerRecord<>(options.get("topic"), key, "value"))
+                                        .get();
+                            }
+                        }
+                    }
+                    isOpen = words.get(0).equals("send");
+                    out.println("done");
+                } catch (KafkaException | ExecutionException failure) {
+                    out.println("failed " + failure + " " + failure.getCause());
+                }
             }
         }
     }

@@ -52,6 +52,9 @@ public final class JavaOptions {
         Properties config = connection();
         config.put("group.id", get("group"));
         config.put("auto.offset.reset", "earliest");
+        if (options.containsKey("isolation")) {
+            config.put("isolation.level", get("isolation"));
+        }
         if (options.containsKey("protocol")) {
             config.put("group.protocol", get("protocol"));
         } else {

@@ -4,6 +4,7 @@ package io.quorate.kafka.clients;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.client.Admin;
 import io.quorate.client.Compression;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
@@ -129,6 +130,14 @@ public final class NumberedTopic {
             }
         }
         return records;
+    }
+
+    /** The high-water mark of each partition. */
+    long[] endOffsets() {
+        Admin admin = cluster.client().admin();
+        return admin.describeTopic(name).partitions().stream()
+                .mapToLong(each -> admin.tail(name, each.partition()).highWatermark())
+                .toArray();
     }
 
     Count count(List<Seen> records) {

@@ -99,6 +99,19 @@ public final class ToolsDriver {
                         words[2]);
             case "rules" -> find("operation=(\\w+)", "AclCommand", "--list", "--topic", words[1]);
             case "revoke" -> change("AclCommand", "--remove", "--force", "--topic", words[1]);
+            case "state" -> find("(?m)^" + words[1] + "\\s.*\\s(\\w+)\\s*$", "TransactionsCommand", "list");
+            case "participants" ->
+                find("Ongoing\\s.*\\s(\\S+)", "TransactionsCommand", "describe", "--transactional-id", words[1]);
+            case "abort" ->
+                change(
+                        "TransactionsCommand",
+                        "abort",
+                        "--topic",
+                        words[1],
+                        "--partition",
+                        "0",
+                        "--start-offset",
+                        words[2]);
             default -> throw new IllegalArgumentException(words[0]);
         };
     }

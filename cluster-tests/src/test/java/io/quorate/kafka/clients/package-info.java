@@ -8,9 +8,11 @@
  * <table>
  * <caption>Verbs</caption>
  * <tr><th>verb<th>options<th>a line of input<th>a line of output
- * <tr><td>produce<td>topic, compression, transaction<td>KEY VALUE
+ * <tr><td>produce<td>topic, compression<td>KEY VALUE
  *     <td>PARTITION OFFSET KEY VALUE of an acknowledged record, if the client tells
- * <tr><td>consume<td>topic, group, protocol<td><td>PARTITION OFFSET KEY VALUE
+ * <tr><td>consume<td>topic, group, protocol, isolation<td><td>PARTITION OFFSET KEY VALUE
+ * <tr><td>transact<td>topic, transaction<td>"send KEY...", which begins a transaction if none is open, "commit" or "abort"
+ *     <td>"done", or "failed" and the client's error
  * <tr><td>administer<td><td>a command and its arguments<td>the answer, or "done"
  * </table>
  *
