@@ -32,9 +32,14 @@ final class ConnectWorker implements AutoCloseable {
 
     /** Starts the process, and does not wait for it. */
     ConnectWorker(String cluster, Path directory) throws IOException {
+        this(cluster, directory, "");
+    }
+
+    /** @param settings further lines of the worker's configuration, which replace earlier ones */
+    ConnectWorker(String cluster, Path directory, String settings) throws IOException {
         Path plugins = Path.of(Programs.file("debezium/target/dependency")).getParent();
-        Path config =
-                Files.writeString(directory.resolve("worker.properties"), """
+        Path config = Files.writeString(
+                directory.resolve("worker.properties"), """
                 bootstrap.servers=%s
                 listeners=%s
                 group.id=%s
@@ -54,7 +59,7 @@ final class ConnectWorker implements AutoCloseable {
                 enable.metrics.push=false
                 producer.enable.metrics.push=false
                 consumer.enable.metrics.push=false
-                """.formatted(cluster, uri, GROUP, plugins));
+                """.formatted(cluster, uri, GROUP, plugins) + settings);
         List<String> command =
                 new ArrayList<>(Programs.java("kafka-connect", "org.apache.kafka.connect.cli.ConnectDistributed"));
         command.add(config.toString());

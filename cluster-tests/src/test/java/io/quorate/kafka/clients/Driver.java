@@ -160,6 +160,12 @@ public final class Driver implements AutoCloseable {
         assertEquals(0, end(), this::errors);
     }
 
+    /** Sends SIGKILL to a driver in a process, and waits until it has ended. */
+    public void kill() {
+        kill.run();
+        await("it is dead", status::isDone);
+    }
+
     @Override
     public void close() {
         kill.run();

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.clients;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.tools.ToolProvider;
 
 /** Finds the programs that {@code .ci/suite} has installed in {@code cluster-tests/programs}. */
 public final class Programs {
@@ -45,6 +49,25 @@ public final class Programs {
 
     /** The command that runs a class with the jars of a program, in a JVM that starts quickly. */
     public static List<String> java(String program, String mainClass) {
+        return java(classPath(program), mainClass);
+    }
+
+    /** Compiles a source file of a program into a directory, and returns the command that runs it. */
+    public static List<String> compile(String program, String mainClass, Path classes) {
+        List<Path> jars = classPath(program);
+        String source = file(program + "/" + mainClass + ".java");
+        ByteArrayOutputStream errors = new ByteArrayOutputStream();
+        int status = ToolProvider.getSystemJavaCompiler()
+                .run(null, errors, errors, "-proc:none", "-cp", joined(jars), "-d", classes.toString(), source);
+        assertEquals(0, status, () -> errors.toString(UTF_8));
+        return java(Stream.concat(jars.stream(), Stream.of(classes)).toList(), mainClass);
+    }
+
+    private static String joined(List<Path> classPath) {
+        return classPath.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+    }
+
+    private static List<String> java(List<Path> classPath, String mainClass) {
         return List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
@@ -52,7 +75,7 @@ public final class Programs {
                 "-Xmx256m",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-cp",
-                classPath(program).stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator)),
+                joined(classPath),
                 mainClass);
     }
 }
