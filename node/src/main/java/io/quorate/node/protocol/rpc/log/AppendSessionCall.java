@@ -76,6 +76,8 @@ final class AppendSessionCall extends SessionOutlet implements StreamObserver<Ap
         messageRequested = false;
         if (isNew() && request.hasOpen()) {
             open(request.getOpen());
+        } else if (isNew() && request.hasOpenTransactional()) {
+            open(request.getOpenTransactional());
         } else if (isNew()) {
             refuse(Requests.invalid("open", "the first message of a session must set it"));
         } else if (request.hasBatch()) {

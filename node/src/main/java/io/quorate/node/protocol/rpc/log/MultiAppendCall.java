@@ -47,6 +47,8 @@ final class MultiAppendCall
         long number = item.getLane();
         switch (item.getActionCase()) {
             case OPEN -> openLane(number, AppendLane::new).ifPresent(lane -> lane.open(item.getOpen()));
+            case OPEN_TRANSACTIONAL ->
+                openLane(number, AppendLane::new).ifPresent(lane -> lane.open(item.getOpenTransactional()));
             case BATCH -> lane(number).ifPresent(lane -> lane.append(item.getBatch()));
             case CANCEL -> cancelLane(number);
             case ACTION_NOT_SET -> throw new InvalidRequestException("action", "set `open`, `batch` or `cancel`");

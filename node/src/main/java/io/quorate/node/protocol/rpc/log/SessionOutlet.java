@@ -2,6 +2,8 @@
 package io.quorate.node.protocol.rpc.log;
 
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TransactionRef;
+import io.quorate.node.api.TransactionRefusals;
 import io.quorate.node.door.stream.AppendSession;
 import io.quorate.node.protocol.rpc.CallGate;
 import io.quorate.node.protocol.rpc.CurrentCall;
@@ -13,6 +15,7 @@ import io.quorate.v1.AppendSessionOpen;
 import io.quorate.v1.AppendSessionOpened;
 import io.quorate.v1.AppendSessionResponse;
 import io.quorate.v1.Durability;
+import io.quorate.v1.TransactionalOpen;
 import io.quorate.v1.Watermarks;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -49,12 +52,23 @@ abstract class SessionOutlet implements AppendSession.Outlet {
     }
 
     final void open(AppendSessionOpen open) {
+        open(open, Optional.empty());
+    }
+
+    final void open(TransactionalOpen open) {
+        String name = open.getTransactionalId();
+        TransactionRefusals.checkName(name)
+                .ifPresentOrElse(this::refuse, () -> open(open.getOpen(), Optional.of(new TransactionRef(name, true))));
+    }
+
+    private void open(AppendSessionOpen open, Optional<TransactionRef> transaction) {
         try {
             session = context.door()
                     .openAppend(
                             CurrentCall.caller(),
                             Requests.partition(open.getTopic(), open.getPartition(), open.getGroupId()),
                             Requests.optional(open.hasGeneration(), "generation", open.getGeneration()),
+                            transaction,
                             this);
         } catch (InvalidRequestException invalid) {
             refuse(invalid.refusal());
