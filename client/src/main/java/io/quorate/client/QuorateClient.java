@@ -27,6 +27,7 @@ import io.quorate.client.internal.producer.AtomicWriter;
 import io.quorate.client.internal.producer.BatchFormat;
 import io.quorate.client.internal.producer.BatchingProducer;
 import io.quorate.client.internal.producer.CompressionThreads;
+import io.quorate.client.internal.producer.TransactionalId;
 import io.quorate.client.internal.reader.MergedReader;
 import io.quorate.client.internal.reader.PartitionReader;
 import io.quorate.client.internal.reader.ReadMemory;
@@ -36,12 +37,16 @@ import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.ReadSource;
 import io.quorate.client.internal.route.TopicValues;
 import io.quorate.client.internal.session.AppendSessions;
+import io.quorate.client.internal.transaction.TopicProducers;
+import io.quorate.client.internal.transaction.TransactionRunner;
 import io.quorate.client.security.SecurityAdmin;
+import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.client.transaction.Transactions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -151,7 +156,7 @@ public final class QuorateClient implements AutoCloseable {
      * @throws QuorateException if there is no such topic or partition, or no node answers
      */
     public Producer producer(String topic, ProducerConfig config) {
-        return openProducer(topic, config, (producer, description) -> producer);
+        return openProducer(topic, config, Optional.empty(), (producer, description) -> producer);
     }
 
     /**
@@ -164,34 +169,82 @@ public final class QuorateClient implements AutoCloseable {
         return openProducer(
                 topic,
                 config.withPartition(partition),
+                Optional.empty(),
                 (producer, description) ->
                         new AtomicWriter(producer, description.partitions().get(partition)));
     }
 
+    /** As {@link #transactionalProducer(String, ProducerConfig, Duration)}, with the defaults and a time-out of a minute. */
+    public TransactionalProducer transactionalProducer(String transactionalId) {
+        return transactionalProducer(transactionalId, ProducerConfig.DEFAULT, Duration.ofMinutes(1));
+    }
+
+    /**
+     * Opens a producer that writes to any topics in transactions. It fences the earlier producer with this id, and aborts
+     * that one's open transaction.
+     *
+     * @param transactionalId the same across the restarts of an application's instance, and used by no other instance
+     * @param config for each topic by itself. It names no partition and no identity
+     * @param timeout the cluster aborts a transaction that is open for longer; at most a day. Readers wait for an open
+     *     transaction, so this is also how long a producer that has died can hold them back
+     * @throws QuorateException if the cluster has no transactions yet, or no coordinator answers
+     */
+    public TransactionalProducer transactionalProducer(
+            String transactionalId, ProducerConfig config, Duration timeout) {
+        checkOpen();
+        if (config.partition().isPresent() || config.identity().isPresent()) {
+            throw new IllegalArgumentException("the configuration of a transactional producer names a partition or an"
+                    + " identity; leave them out, and give a partition to Transaction.send");
+        }
+        return new TransactionRunner(
+                cluster,
+                transactionalId,
+                timeout,
+                config.deliveryTimeout(),
+                id -> new TopicProducers(
+                        topic -> openProducer(
+                                topic,
+                                config.withIdentity(
+                                        id.identity().producerId(),
+                                        id.identity().epoch()),
+                                Optional.of(id),
+                                (producer, description) -> producer),
+                        this::describeWith));
+    }
+
     /** @param face makes the object that the application gets, on the loop */
-    private <P> P openProducer(String topic, ProducerConfig config, BiFunction<BatchingProducer, TopicInfo, P> face) {
+    private <P> P openProducer(
+            String topic,
+            ProducerConfig config,
+            Optional<TransactionalId> transactionalId,
+            BiFunction<BatchingProducer, TopicInfo, P> face) {
         checkOpen();
         Failure.prepare();
         BatchFormat format = new BatchFormat(config.compression(), compressors);
-        TopicInfo description = topics.describeWith(topic, config.partition().orElse(0));
-        int partitions = description.partitions().size();
-        if (config.partition().orElse(0) >= partitions) {
-            throw new QuorateException(
-                    "UNKNOWN_PARTITION",
-                    "topic '" + topic + "' has " + partitions + " partitions, counted from 0; there is no partition "
-                            + config.partition().orElse(0),
-                    false,
-                    Outcome.NOT_APPLIED,
-                    null);
-        }
+        TopicInfo description = describeWith(topic, config.partition().orElse(0));
         int maxBatchBytes = maxBatchBytes(description);
         return opened(() -> {
             BatchingProducer producer = new BatchingProducer(
-                    cluster, sessions, description, config, format, maxBatchBytes, producers::remove);
+                    cluster, sessions, description, config, format, maxBatchBytes, transactionalId, producers::remove);
             producers.add(producer);
             producer.start();
             return face.apply(producer, description);
         });
+    }
+
+    private TopicInfo describeWith(String topic, int partition) {
+        TopicInfo description = topics.describeWith(topic, partition);
+        int partitions = description.partitions().size();
+        if (partition >= partitions) {
+            throw new QuorateException(
+                    "UNKNOWN_PARTITION",
+                    "topic '" + topic + "' has " + partitions + " partitions, counted from 0; there is no partition "
+                            + partition,
+                    false,
+                    Outcome.NOT_APPLIED,
+                    null);
+        }
+        return description;
     }
 
     private int maxBatchBytes(TopicInfo topic) {

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>A commit never moves a position back, except after a {@link #seek}. So it is safe to repeat one. It fails as
  * NOT_OWNER, UNKNOWN_MEMBER or MEMBER_FENCED if the member has lost the partition. It leaves out the partitions of a
- * deleted topic, whose offsets are deleted too.
+ * deleted topic, whose offsets are deleted too, and those with records in an open transaction.
  *
  * <p>During {@link #runProducing}, and a run with a failure policy or parallelism, every commit ends before the first
  * unfinished record of its partition. So a commit within such a handler does not cover the handler's own record.

@@ -2,7 +2,7 @@
 /**
  * How does an application write to many partitions at once, all or none?
  *
- * <p>Start with {@link io.quorate.client.transaction.Transactions}.
+ * <p>Start with {@link io.quorate.client.transaction.TransactionalProducer}.
  */
 @NullMarked
 package io.quorate.client.transaction;

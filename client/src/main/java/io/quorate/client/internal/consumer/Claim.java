@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -59,6 +60,10 @@ public final class Claim {
     /** Whether a commit was sent after the last one that was answered. */
     private boolean inDoubt;
 
+    /** The offset of the last commit, or of a later start or seek. An aborted transaction goes back to it. */
+    private long settled = NONE;
+    /** Whether delivered records belong to a transaction, which alone may commit them. */
+    private boolean inTransaction;
     /** No commit goes below this offset. Only a seek lowers it. */
     private long floor;
 
@@ -142,6 +147,7 @@ public final class Claim {
 
     public synchronized void onCommitted(long offset, long lastGeneration) {
         committed = offset;
+        settled = settled == NONE ? NONE : Math.max(settled, offset);
         committedGeneration = lastGeneration;
         inDoubt = false;
     }
@@ -207,7 +213,28 @@ public final class Claim {
         pinned = offset;
     }
 
+    /** The first offset that no commit covers. The answer to a commit may come after a seek, and counts no further. */
+    synchronized long uncommittedOffset() {
+        return Math.min(settled, processed);
+    }
+
+    synchronized void setInTransaction(boolean isIn) {
+        inTransaction = isIn;
+    }
+
+    /** Returns the offset for a plain commit, or {@link #NONE} during a transaction. None begins or ends in between. */
+    public synchronized long outsideTransaction(LongSupplier offset) {
+        return inTransaction ? NONE : offset.getAsLong();
+    }
+
+    /** As {@link #moveTo}, for a start or a seek. */
+    synchronized void restartAt(long offset) {
+        settled = NONE;
+        moveTo(offset);
+    }
+
     synchronized void moveTo(long offset) {
+        settled = settled == NONE ? offset : settled;
         delivered = offset;
         processed = offset;
     }

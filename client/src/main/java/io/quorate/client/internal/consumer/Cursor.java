@@ -133,8 +133,17 @@ final class Cursor {
         doubt = Optional.empty();
         long offset = position instanceof Position.Offset named ? named.offset() : Claim.NONE;
         claim.generations().restart(offset, lastGeneration);
-        claim.moveTo(offset);
+        claim.restartAt(offset);
         claim.setSweptOffset(sweptOffset);
+        refetch(0);
+    }
+
+    /** Delivers the records from this offset on again, because their transaction was aborted. */
+    void goBackTo(long offset) {
+        // First, because a fetch that is being opened moves the claim.
+        stopFetching();
+        gap = Optional.empty();
+        claim.restartAt(offset);
         refetch(0);
     }
 

@@ -52,6 +52,7 @@ public class PollingConsumer implements Consumer {
     private final PollLimit limit;
     private final Function<String, Producer> producers;
     private final Set<TopicPartition> paused;
+    private final TransactionInput input = new TransactionInput();
     /** Its holder is the polling thread. The loop never takes it. */
     private final PollingLock polling = new PollingLock();
 
@@ -242,6 +243,7 @@ public class PollingConsumer implements Consumer {
 
     private List<ConsumedRecord> next(int maxRecords, long timeoutNanos) {
         finishCurrent();
+        input.onPoll();
         long now = loop.nanoTime();
         long deadline = now + timeoutNanos;
         if (!stopped) {
@@ -255,6 +257,7 @@ public class PollingConsumer implements Consumer {
                 List<ConsumedRecord> records = turn.get().take(Math.min(maxRecords, limit.records()), now, true);
                 if (!records.isEmpty()) {
                     current = turn;
+                    input.include(turn.get());
                     turn.get()
                             .claim()
                             .onDelivered(records.get(records.size() - 1).offset() + 1);
@@ -323,6 +326,31 @@ public class PollingConsumer implements Consumer {
     /** Whether records may be under way that no commit must cover, whatever the application asks for. */
     protected final boolean isDispatching() {
         return dispatcher.isPresent();
+    }
+
+    /** The records since the last commit, and all further ones, belong to a transaction until the input hears its end. */
+    protected final void beginTransaction() {
+        if (isDispatching()) {
+            throw new IllegalStateException(
+                    "a transaction cannot commit the records of runProducing, or of a run with a"
+                            + " failure policy or parallelism; use run or runBatches without these settings");
+        }
+        withInput(open -> {
+            if (closer.get() != null) {
+                throw new IllegalStateException("the consumer has been closed");
+            }
+            open.begin(cursors.all().values());
+        });
+    }
+
+    /** The lock is free between these steps, so that the work of a transaction can poll. */
+    public final void withInput(java.util.function.Consumer<TransactionInput> step) {
+        lock();
+        try {
+            step.accept(input);
+        } finally {
+            polling.unlock();
+        }
     }
 
     private void lock() {

@@ -4,6 +4,7 @@ package io.quorate.client.internal.group;
 import io.quorate.client.QuorateException;
 import io.quorate.client.internal.consumer.Claim;
 import io.quorate.client.internal.consumer.ConsumerParts;
+import io.quorate.v1.CommitInTransactionRequest;
 import io.quorate.v1.CommitRequest;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.MemberHello;
@@ -71,9 +72,7 @@ final class Committer {
         }
         String group = member.getGroup();
         offsets.keySet().forEach(Claim::onCommitSent);
-        Map<Claim, Long> generations = new HashMap<>();
-        offsets.forEach(
-                (claim, offset) -> generations.put(claim, claim.generations().before(offset)));
+        Map<Claim, Long> generations = generationsOf(offsets);
         CommitRequest request = request(offsets, generations);
         coordinators
                 .changeAsMember(group, "commit of group '" + group + "'", GroupServiceGrpc.getCommitMethod(), request)
@@ -89,6 +88,47 @@ final class Committer {
                     }
                     send(commits, offsets, errors);
                 }));
+    }
+
+    /**
+     * Sends offsets that count only if a transaction commits, behind all earlier commits. The future tells whether there
+     * were any.
+     */
+    CompletableFuture<Boolean> stage(Map<Claim, Long> all, CommitInTransactionRequest transaction) {
+        return commit(Map.of()).thenCompose(earlier -> {
+            Map<Claim, Long> offsets = new HashMap<>(all);
+            offsets.keySet().removeIf(Claim::isDeleted);
+            if (offsets.isEmpty()) {
+                return CompletableFuture.completedFuture(false);
+            }
+            String group = member.getGroup();
+            return coordinators
+                    .changeAsMember(
+                            group,
+                            "commit of group '" + group + "'",
+                            GroupServiceGrpc.getCommitInTransactionMethod(),
+                            transaction.toBuilder()
+                                    .setCommit(request(offsets, generationsOf(offsets)))
+                                    .build())
+                    .handle((response, error) -> {
+                        if (error == null) {
+                            return CompletableFuture.completedFuture(true);
+                        }
+                        Map<Claim, Throwable> errors = new HashMap<>();
+                        blame(offsets.keySet(), error, errors);
+                        return errors.isEmpty()
+                                ? stage(offsets, transaction)
+                                : CompletableFuture.<Boolean>failedFuture(error);
+                    })
+                    .thenCompose(result -> result);
+        });
+    }
+
+    private static Map<Claim, Long> generationsOf(Map<Claim, Long> offsets) {
+        Map<Claim, Long> generations = new HashMap<>();
+        offsets.forEach(
+                (claim, offset) -> generations.put(claim, claim.generations().before(offset)));
+        return generations;
     }
 
     private CommitRequest request(Map<Claim, Long> offsets, Map<Claim, Long> generations) {

@@ -138,8 +138,7 @@ final class CoordinatorRoute implements Call.Route {
         // UNIMPLEMENTED comes as this reason, without the details of a node's own refusal.
         if (failure.is("INVALID_ARGUMENT") && !failure.fromServer()) {
             String text =
-                    what + ": the node's release has no consumer groups, or lacks this request; upgrade all nodes ("
-                            + failure.message() + ")";
+                    what + ": the node's release lacks this request; upgrade all nodes (" + failure.message() + ")";
             return new QuorateException("FEATURE_NOT_ENABLED", text, false, Outcome.NOT_APPLIED, null);
         }
         return failure.toException(what + ": " + failure.message(), false, outcome);

@@ -10,8 +10,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
-/** Sends requests to the coordinators of consumer groups, and remembers which nodes those are. */
+/**
+ * Sends requests to the coordinators of consumer groups, and remembers which nodes those are. Another instance does the
+ * same for transactional ids.
+ */
 public final class Coordinators {
     private static final int MAX_REMEMBERED = 10_000;
     /** A node may hold a request for three seconds, while the first group of the cluster is made. */
@@ -43,8 +47,14 @@ public final class Coordinators {
 
     /** As {@link #change}, but leaves a silent node sooner. */
     <Q, R> CompletableFuture<R> changeAsMember(String group, String what, MethodDescriptor<Q, R> method, Q request) {
+        return changeSoon(group, what, method, () -> request);
+    }
+
+    /** As {@link #changeAsMember}. Each attempt asks for the request. */
+    public <Q, R> CompletableFuture<R> changeSoon(
+            String group, String what, MethodDescriptor<Q, R> method, Supplier<Q> request) {
         CoordinatorRoute route = new CoordinatorRoute(cluster, this, group, MEMBER_ATTEMPT_NANOS);
-        return new Call<>(cluster, route, what, method, () -> request, true).start();
+        return new Call<>(cluster, route, what, method, request, true).start();
     }
 
     CoordinatorRoute route(String group) {

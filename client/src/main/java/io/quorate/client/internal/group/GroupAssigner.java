@@ -8,6 +8,7 @@ import io.quorate.client.internal.consumer.Claim;
 import io.quorate.client.internal.consumer.ConsumerParts;
 import io.quorate.client.internal.group.Membership.Farewell;
 import io.quorate.client.internal.net.Durations;
+import io.quorate.v1.CommitInTransactionRequest;
 import io.quorate.v1.MemberHello;
 import java.util.List;
 import java.util.Map;
@@ -154,6 +155,15 @@ final class GroupAssigner implements Assigner {
         return onLoop(() -> membership.commit(offsets));
     }
 
+    CompletableFuture<Boolean> stage(Map<Claim, Long> offsets, CommitInTransactionRequest transaction) {
+        return onLoop(() -> membership.stage(offsets, transaction));
+    }
+
+    /** The next poll joins again. */
+    void leaveAndRejoin() {
+        parts.onLoop(() -> membership.end(Farewell.LEAVE));
+    }
+
     @Override
     public CompletableFuture<Void> close(boolean idle) {
         return onLoop(() -> {
@@ -165,13 +175,13 @@ final class GroupAssigner implements Assigner {
     }
 
     /** Begins some work on the loop. The future has its result, or fails if the client is closed first. */
-    private CompletableFuture<Void> onLoop(Supplier<CompletableFuture<Void>> work) {
-        CompletableFuture<Void> result = parts.loop().newFuture();
+    private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> work) {
+        CompletableFuture<T> result = parts.loop().newFuture();
         CompletableFuture.supplyAsync(work, parts::onLoop)
                 .thenCompose(begun -> begun)
-                .whenComplete((nothing, error) -> {
+                .whenComplete((value, error) -> {
                     if (error == null) {
-                        result.complete(null);
+                        result.complete(value);
                     } else {
                         result.completeExceptionally(Objects.requireNonNullElse(error.getCause(), error));
                     }

@@ -47,7 +47,7 @@ final class MemberConsumer extends PollingConsumer implements GroupConsumer {
     public CompletableFuture<Void> commitAsync() {
         checkOpen();
         Map<Claim, Long> offsets = new HashMap<>();
-        claims().forEach(claim -> offsets.put(claim, claim.deliveredOffset()));
+        claims().forEach(claim -> offsets.put(claim, claim.outsideTransaction(claim::deliveredOffset)));
         offsets.values().removeIf(offset -> offset == Claim.NONE);
         return group.commit(offsets);
     }
@@ -67,9 +67,15 @@ final class MemberConsumer extends PollingConsumer implements GroupConsumer {
         }
         if (isDispatching()) {
             offsets.replaceAll((claim, offset) -> Math.min(offset, claim.processedOffset()));
-            offsets.values().removeIf(offset -> offset == Claim.NONE);
         }
+        offsets.replaceAll((claim, offset) -> claim.outsideTransaction(() -> offset));
+        offsets.values().removeIf(offset -> offset == Claim.NONE);
         return group.commit(offsets);
+    }
+
+    TransactionalOffsets joinTransaction() {
+        beginTransaction();
+        return new TransactionalOffsets(this, group);
     }
 
     @Override

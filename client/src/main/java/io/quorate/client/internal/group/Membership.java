@@ -13,6 +13,7 @@ import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.v1.AssignedPartition;
 import io.quorate.v1.Assignment;
+import io.quorate.v1.CommitInTransactionRequest;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.LeaveRequest;
 import io.quorate.v1.LeaveResponse;
@@ -279,6 +280,15 @@ final class Membership implements JoinStream.Listener {
                 }));
     }
 
+    /** As {@link #commit}, in a transaction; see {@link Committer#stage}. */
+    CompletableFuture<Boolean> stage(Map<Claim, Long> offsets, CommitInTransactionRequest transaction) {
+        return offsets.keySet().stream()
+                .filter(claim -> !holds(claim) && !claim.isDeleted())
+                .findFirst()
+                .map(lost -> CompletableFuture.<Boolean>failedFuture(notOwner(lost.partition())))
+                .orElseGet(() -> committer.stage(offsets, transaction));
+    }
+
     static QuorateException notOwner(TopicPartition partition) {
         return new QuorateException(
                 Kind.NOT_OWNER.name(),
@@ -307,8 +317,10 @@ final class Membership implements JoinStream.Listener {
         boolean automatic = parts.config().commitMode() == ConsumerConfig.CommitMode.AFTER_PROCESSING;
         Map<Claim, Long> offsets = new HashMap<>();
         for (Claim claim : claims) {
-            long processed = automatic ? claim.processedOffset() : Claim.NONE;
-            long offset = processed != Claim.NONE ? processed : claim.pinnedOffset();
+            long offset = claim.outsideTransaction(() -> {
+                long processed = automatic ? claim.processedOffset() : Claim.NONE;
+                return processed != Claim.NONE ? processed : claim.pinnedOffset();
+            });
             if (offset != Claim.NONE) {
                 offsets.put(claim, offset);
             }

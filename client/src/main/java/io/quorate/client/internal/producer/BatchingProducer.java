@@ -23,6 +23,8 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
@@ -69,6 +71,7 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
             ProducerConfig config,
             BatchFormat format,
             int maxBatchBytes,
+            Optional<TransactionalId> transactionalId,
             Consumer<BatchingProducer> onClosed) {
         this.cluster = cluster;
         this.loop = cluster.loop();
@@ -91,7 +94,8 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
                 budget,
                 new DeliveryReports(cluster, topic, budget, firstFailure),
                 firstFailure,
-                new Beat(tasks, config.deliveryTimeout()));
+                new Beat(tasks, config.deliveryTimeout()),
+                transactionalId);
         this.intake = new Intake(scope, this::sendSoon);
         this.keyless = new KeylessRecords(scope, this::sender);
     }
@@ -103,6 +107,11 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
     /** The memory that its records take now. */
     public long bufferedBytes() {
         return budget.used();
+    }
+
+    /** The number of partitions, as far as this producer knows. */
+    public int partitions() {
+        return scope.spread().partitions();
     }
 
     /** Begins to observe the topic. Loop only. */
@@ -119,26 +128,31 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
 
     @Override
     public void send(LogRecord record, Callback callback) {
+        send(config.partition(), record, callback);
+    }
+
+    /** @param partition must exist; empty lets the record's key decide */
+    public void send(OptionalInt partition, LogRecord record, Callback callback) {
         checkOpen();
         try {
-            add(record, callback);
+            add(partition, record, callback);
         } catch (QuorateException e) {
             refuse(callback, 1, e);
         }
     }
 
-    private void add(LogRecord record, Callback callback) {
+    private void add(OptionalInt partition, LogRecord record, Callback callback) {
         byte[] key = record.key().orElse(null);
         List<RecordHeader> headers = Intake.headers(record);
         long reserved = intake.measure(key, record.value(), headers);
         int partitions = scope.spread().partitions();
-        PartitionSender sender = senderOf(key, partitions);
-        boolean shared = partitions > 1 && config.partition().isEmpty();
+        PartitionSender sender = senderOf(partition, key, partitions);
+        boolean shared = partitions > 1 && partition.isEmpty();
         intake.reserve(reserved, shared && sender != null ? sender.accumulator() : null);
         if (partitions != scope.spread().partitions()) {
             // The topic has grown while this thread waited for room.
             partitions = scope.spread().partitions();
-            sender = senderOf(key, partitions);
+            sender = senderOf(partition, key, partitions);
         }
         long timestamp = Intake.timestamp(record);
         try {
@@ -158,10 +172,10 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
     }
 
     /** Null if the record may go to any partition. */
-    private @Nullable PartitionSender senderOf(byte @Nullable [] key, int partitions) {
+    private @Nullable PartitionSender senderOf(OptionalInt partition, byte @Nullable [] key, int partitions) {
         // With one partition there is one order for all records, with and without a key.
-        if (partitions == 1 || config.partition().isPresent()) {
-            return sender(config.partition().orElse(0));
+        if (partitions == 1 || partition.isPresent()) {
+            return sender(partition.orElse(0));
         }
         return key == null ? null : sender(Partitioner.partition(key, partitions));
     }

@@ -34,7 +34,7 @@ final class NumberedBatches {
 
     private final ArrayDeque<PendingBatch> sent = new ArrayDeque<>();
     private final ArrayDeque<PendingBatch> unsent = new ArrayDeque<>();
-    private final int epoch;
+    private int epoch;
     private long producerId;
     private long sentBytes;
     private long nextSequence;
@@ -48,6 +48,15 @@ final class NumberedBatches {
     private static long newProducerId() {
         long id = PRODUCER_IDS.nextLong() & Long.MAX_VALUE;
         return id == 0 ? newProducerId() : id;
+    }
+
+    /** Another identity starts again at sequence 0. There must be no batches then. */
+    void continueAs(Identity identity) {
+        if (identity.producerId() != producerId || identity.epoch() != epoch) {
+            producerId = identity.producerId();
+            epoch = identity.epoch();
+            nextSequence = 0;
+        }
     }
 
     boolean isEmpty() {

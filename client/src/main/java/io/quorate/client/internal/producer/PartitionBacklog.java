@@ -90,6 +90,9 @@ final class PartitionBacklog {
 
     /** Adds a batch behind the others. Divides it if it is larger than the topic allows. */
     void add(PendingBatch batch) {
+        if (scope.transactionalId().isPresent()) {
+            batches.continueAs(scope.transactionalId().get().identity());
+        }
         for (PendingBatch part : batch.split(scope.limit().bytes())) {
             batches.add(part);
             prepare(part);

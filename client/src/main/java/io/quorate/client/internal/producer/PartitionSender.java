@@ -139,6 +139,11 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
         return tasks;
     }
 
+    @Override
+    public Optional<String> transactionalId() {
+        return scope.transactionalId().map(TransactionalId::name);
+    }
+
     private void broken(Throwable bug) {
         session.ifPresent(AppendSession::close);
         session = Optional.empty();

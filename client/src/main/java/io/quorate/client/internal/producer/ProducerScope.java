@@ -6,6 +6,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.session.AppendSessions;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** The configuration and shared state of all parts of one producer. */
@@ -20,7 +21,8 @@ record ProducerScope(
         BufferBudget budget,
         DeliveryReports reports,
         FirstFailure firstFailure,
-        Beat beat) {
+        Beat beat,
+        Optional<TransactionalId> transactionalId) {
     private static final long LONGEST_OPEN_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long LAST_ANSWERS_NANOS = TimeUnit.SECONDS.toNanos(1);
 

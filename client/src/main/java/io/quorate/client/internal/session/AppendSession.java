@@ -11,6 +11,8 @@ import io.quorate.v1.AppendResult;
 import io.quorate.v1.AppendSessionBatch;
 import io.quorate.v1.AppendSessionOpen;
 import io.quorate.v1.AppendSessionResponse;
+import io.quorate.v1.TransactionalOpen;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,11 @@ public final class AppendSession {
     public interface Listener {
         /** Runs the calls of this listener, and reports their bugs. */
         LoopTasks tasks();
+
+        /** Present if the batches belong to transactions. */
+        default Optional<String> transactionalId() {
+            return Optional.empty();
+        }
 
         /** The node leads the partition, and takes batches. */
         void onOpened(AppendSession session);
@@ -146,6 +153,14 @@ public final class AppendSession {
     AppendSessionOpen openOn(Carrier newCarrier) {
         carrier = newCarrier;
         return request;
+    }
+
+    /** The message to send in place of that of {@link #openOn}, if the batches belong to transactions. */
+    Optional<TransactionalOpen> transactionalOpen() {
+        return listener.transactionalId().map(id -> TransactionalOpen.newBuilder()
+                .setTransactionalId(id)
+                .setOpen(request)
+                .build());
     }
 
     boolean hasUnanswered() {

@@ -8,6 +8,7 @@ import io.quorate.v1.AppendSessionBatch;
 import io.quorate.v1.AppendSessionOpen;
 import io.quorate.v1.LaneCancel;
 import io.quorate.v1.MultiAppendRequest;
+import io.quorate.v1.TransactionalOpen;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
@@ -29,6 +30,13 @@ final class LaneQueue {
 
     void open(long lane, AppendSessionOpen open) {
         controls.add(AppendLaneRequest.newBuilder().setLane(lane).setOpen(open).build());
+    }
+
+    void open(long lane, TransactionalOpen open) {
+        controls.add(AppendLaneRequest.newBuilder()
+                .setLane(lane)
+                .setOpenTransactional(open)
+                .build());
     }
 
     void add(long lane, AppendSessionBatch batch) {

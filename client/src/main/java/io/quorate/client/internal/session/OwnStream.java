@@ -37,8 +37,9 @@ final class OwnStream extends ClientCall.Listener<AppendSessionResponse> impleme
         call.start(this, new Metadata());
         // The number of responses is bounded by the batches under way.
         call.request(Integer.MAX_VALUE);
-        call.sendMessage(
-                AppendSessionRequest.newBuilder().setOpen(session.openOn(this)).build());
+        AppendSessionRequest.Builder open = AppendSessionRequest.newBuilder().setOpen(session.openOn(this));
+        session.transactionalOpen().ifPresent(open::setOpenTransactional);
+        call.sendMessage(open.build());
     }
 
     @Override

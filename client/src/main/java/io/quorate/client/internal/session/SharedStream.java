@@ -10,6 +10,7 @@ import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.net.NodeConnection;
 import io.quorate.v1.AppendLaneResponse;
 import io.quorate.v1.AppendSessionBatch;
+import io.quorate.v1.AppendSessionOpen;
 import io.quorate.v1.AppendSessionResponse;
 import io.quorate.v1.LaneEnd;
 import io.quorate.v1.LogServiceGrpc;
@@ -127,7 +128,9 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
     void carry(AppendSession session) {
         Lane lane = new Lane(++lastLane, session);
         lanes.put(lane.number, lane);
-        queue.open(lane.number, session.openOn(lane));
+        AppendSessionOpen plain = session.openOn(lane);
+        session.transactionalOpen()
+                .ifPresentOrElse(open -> queue.open(lane.number, open), () -> queue.open(lane.number, plain));
         writeSoon();
     }
 
