@@ -18,18 +18,19 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** {@code -Doperator.seeds=1000} runs more seeds, from {@code -Doperator.first} on. A single seed prints its timeline. */
+/** {@code -Doperator.seeds=1000} runs more seeds, from {@code -Doperator.first} on. A single seed prints its timeline. {@code -Doperator.transactions=true} gives all seeds transactions. */
 @DisplayName("A simulated cluster whose operator runs any command at any time")
 class OperatorRunTest {
     private static final long FIRST = Long.getLong("operator.first", 1);
     private static final int SEEDS = Integer.getInteger("operator.seeds", 6);
+    private static final boolean TRANSACTS = Boolean.getBoolean("operator.transactions");
     private static final int SEEDS_OF_SUITE = 60;
 
     @Test
     @DisplayName("keeps one history, tells its readers of each break, states its health truly, and serves again")
     void keepsEveryPromise() {
         if (SEEDS == 1) {
-            System.out.println(OperatorRun.describe(FIRST));
+            System.out.println(OperatorRun.describe(FIRST, TRANSACTS));
         }
         runAll(SEEDS);
     }
@@ -62,7 +63,7 @@ class OperatorRunTest {
 
     private static SimulationReport run(long seed) {
         try {
-            return OperatorRun.run(seed, new Timeline(false));
+            return TRANSACTS ? OperatorRun.runWithTransactions(seed, new Timeline(false)) : OperatorRun.run(seed, new Timeline(false));
         } catch (Violation broken) {
             throw new AssertionError(
                     "-Doperator.first=" + seed + " -Doperator.seeds=1: " + broken.getMessage(), broken);

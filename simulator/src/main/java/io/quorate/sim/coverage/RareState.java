@@ -269,7 +269,12 @@ public enum RareState {
     /** A group had lost most of its disks when the faults ended. */
     RECOVERY_WAS_NEEDED(200),
     READER_TOLD_OF_BREAK(60),
-    COMPACTED_TOPIC_CHECKED(120);
+    COMPACTED_TOPIC_CHECKED(120),
+    TRANSACTION_FOUND_WHOLE(60),
+    STAGED_OFFSET_FETCHED(60),
+    COMMIT_KEPT_THROUGH_BREAK(60),
+    /** A break has kept a record that a committed reader had seen, and has lost its commit. */
+    READER_TOLD_OF_LOST_COMMIT(500);
 
     private final int surelyMetBy;
 

@@ -9,6 +9,7 @@ import io.quorate.node.NodeRuntime;
 import io.quorate.node.NodeSettings;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TransactionSettings;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.events.BothObservers;
 import io.quorate.node.cluster.inspection.Inspector;
@@ -52,6 +53,16 @@ public final class UncheckedNode {
             GroupSettings.DEFAULT.patienceMillis(),
             GroupSettings.DEFAULT.minSessionMillis());
 
+    /** One coordinator, and small pages. A participant asks about an open transaction before a run gives up on it. */
+    private static final TransactionSettings TRANSACTIONS = new TransactionSettings(
+            1,
+            TransactionSettings.DEFAULT.maxNames(),
+            TransactionSettings.DEFAULT.maxParticipants(),
+            TransactionSettings.DEFAULT.expiryMillis(),
+            30_000,
+            TransactionSettings.DEFAULT.maxOpen(),
+            3);
+
     private final NodeSettings joining;
     private final VirtualTime time;
     private final SimulatedNetwork network;
@@ -79,9 +90,9 @@ public final class UncheckedNode {
         List<NodeId> all =
                 Stream.concat(founders.stream(), Stream.of(id)).distinct().toList();
         ScrubSettings scrub = scrubs ? SimulatedNode.SCRUB : ScrubSettings.DEFAULT;
-        this.joining = SimulatedNode.settings(id, all, options, true, scrub).with(GROUPS);
+        this.joining = SimulatedNode.settings(id, all, options, true, scrub).with(GROUPS).with(TRANSACTIONS);
         this.settings = founders.contains(id)
-                ? SimulatedNode.settings(id, founders, options, false, scrub).with(GROUPS)
+                ? SimulatedNode.settings(id, founders, options, false, scrub).with(GROUPS).with(TRANSACTIONS)
                 : joining;
         this.time = time;
         this.network = network;

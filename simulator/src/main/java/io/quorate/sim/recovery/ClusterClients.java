@@ -34,6 +34,7 @@ final class ClusterClients {
     private record Users(PartitionClients clients, GroupReader group) {}
 
     private final UncheckedCluster cluster;
+    private final TransactionClients transactions;
     private final SortedMap<TopicPartition, Users> all = new TreeMap<>();
     private final Map<Long, TopicPartition> byGroupId = new TreeMap<>();
     private final Set<String> deleted = new TreeSet<>();
@@ -41,8 +42,9 @@ final class ClusterClients {
     /** The partitions that the registry had at the last look. */
     private List<Users> present = List.of();
 
-    ClusterClients(UncheckedCluster cluster) {
+    ClusterClients(UncheckedCluster cluster, boolean transacts) {
         this.cluster = cluster;
+        this.transactions = new TransactionClients(cluster, transacts, cluster::up);
     }
 
     /** Finds the partitions. A registry that is not current would lack some. */
@@ -72,7 +74,7 @@ final class ClusterClients {
                 partition.groupId(),
                 earlier);
         PartitionClients clients = new PartitionClients(partition, cluster.prng.split());
-        return new Users(clients, new GroupReader(cluster, clients));
+        return new Users(clients, new GroupReader(cluster, clients, transactions));
     }
 
     List<PartitionClients> present() {
@@ -85,6 +87,7 @@ final class ClusterClients {
 
     /** Lets some clients send a request. */
     void work() {
+        transactions.work(present());
         List<UncheckedNode> up = cluster.up();
         for (Users users : up.isEmpty() ? List.<Users>of() : present) {
             PartitionClients clients = users.clients();
@@ -156,6 +159,7 @@ final class ClusterClients {
                 "%s has vanished with acknowledged records",
                 partition));
         present.forEach(this::check);
+        transactions.check(present(), cluster::holdersOf);
     }
 
     private void check(Users users) {
@@ -169,8 +173,8 @@ final class ClusterClients {
         });
         SortedMap<Long, Payload> promised = clients.history().promised();
         List<StoredBatch> log = List.of();
-        for (NodeId holder : replicasOf(clients.partition())) {
-            log = clients.readAll(cluster, List.of(cluster.nodeOf(holder)));
+        for (UncheckedNode holder : cluster.holdersOf(clients.partition())) {
+            log = clients.readAll(cluster, List.of(holder));
             clients.history().checkKept(promised, log, clients.horizon());
         }
         if (clients.horizon() > 0) {
@@ -180,13 +184,6 @@ final class ClusterClients {
         if (clients.checkReader(cluster, log)) {
             cluster.sightings.met(RareState.READER_TOLD_OF_BREAK);
         }
-    }
-
-    List<NodeId> replicasOf(TopicPartition partition) {
-        return cluster.registry()
-                .flatMap(registry -> registry.partition(partition.groupId()))
-                .orElseThrow()
-                .replicas();
     }
 
     void awaitAppend(PartitionClients clients) {

@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 final class GroupReader {
     private final UncheckedCluster cluster;
     private final PartitionClients clients;
+    private final TransactionClients transactions;
     private final String group;
 
     /** Some clients commit the generation of their last record, and some do not. */
@@ -35,7 +36,8 @@ final class GroupReader {
 
     private final List<Hole> holes = new ArrayList<>();
 
-    GroupReader(UncheckedCluster cluster, PartitionClients clients) {
+    GroupReader(UncheckedCluster cluster, PartitionClients clients, TransactionClients transactions) {
+        this.transactions = transactions;
         this.cluster = cluster;
         this.clients = clients;
         group = "readers-" + clients.partition().groupId();
@@ -78,23 +80,29 @@ final class GroupReader {
                 last.nextOffset(),
                 commitsGeneration ? (int) last.generation() : OffsetApi.NO_EPOCH,
                 "");
-        atCoordinator(offsets -> offsets.replace(group, OffsetApi.Sender.NO_MEMBER, List.of(offset), answer -> {}));
+        if (!transactions.stage(group, offset)) {
+            atCoordinator(offsets -> offsets.replace(group, OffsetApi.Sender.NO_MEMBER, List.of(offset), answer -> {}));
+        }
     }
 
-    /** @param then gets the committed offset, or 0, if a coordinator answers */
+    /** @param then gets the committed offset, or 0, if a coordinator answers and no offset is staged */
     void fetch(Consumer<Long> then) {
-        atCoordinator(offsets -> offsets.fetch(
+        atCoordinator(offsets -> offsets.fetchStable(
                 group,
                 OffsetApi.Sender.NO_MEMBER,
                 clients.partition().topic()::equals,
-                answer -> answer.ifOkOrElse(
-                        found -> then.accept(found.stream()
-                                .filter(offset -> offset.partition().partition()
-                                        == clients.partition().partition())
-                                .mapToLong(OffsetApi.Offset::offset)
-                                .findFirst()
-                                .orElse(0)),
-                        refusal -> {})));
+                answer -> answer.ifOkOrElse(found -> onFetched(found, then), refusal -> {})));
+    }
+
+    private void onFetched(OffsetApi.Stable found, Consumer<Long> then) {
+        found.offsets().forEach(transactions::onFetched);
+        if (found.pending().isEmpty()) {
+            then.accept(found.offsets().stream()
+                    .filter(offset -> offset.partition().partition() == clients.partition().partition())
+                    .mapToLong(OffsetApi.Offset::offset)
+                    .findFirst()
+                    .orElse(0));
+        }
     }
 
     private void atCoordinator(Consumer<OffsetApi> request) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
@@ -12,6 +13,7 @@ import io.quorate.sim.time.NodeClock;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordHeader;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 
@@ -19,6 +21,10 @@ import java.util.Optional;
 final class KeyedRecords {
     private static final String PREFIX = "table-";
     private static final int KEYS = 4;
+
+    /** Packs drop aborted records. So those of transactions pass for shared ones, although no other has their key. */
+    private static final String OWN_KEY = "key-of-";
+
     private static final int TOMBSTONE_ONE_IN = 5;
 
     static final TopicSettings SETTINGS = TopicSettings.DEFAULT
@@ -49,6 +55,21 @@ final class KeyedRecords {
         RecordBatchBuilder builder = new RecordBatchBuilder(256);
         builder.append(NodeClock.START_MILLIS, key, value);
         return Payload.wrap(builder.build(producer, 0, sequence));
+    }
+
+    /** @param value differs from that of all other records */
+    static Payload inTransaction(ProducerEpoch producer, String value, boolean isCompacted, Prng prng) {
+        byte[] own = (OWN_KEY + value).getBytes(StandardCharsets.UTF_8);
+        RecordBatchBuilder builder = RecordBatchBuilder.version2(256, BatchCompressor.NONE);
+        builder.append(
+                NodeClock.START_MILLIS,
+                !isCompacted ? null : prng.nextInt(3) == 0 ? TableOracle.key(prng.nextInt(KEYS)) : own,
+                own);
+        return Payload.wrap(builder.build(producer.id(), producer.epoch(), 0));
+    }
+
+    static boolean isReplaceable(Payload batch) {
+        return sharedKeyOf(batch).filter(key -> !key.startsWith(OWN_KEY)).isPresent();
     }
 
     /** A pack may cut the marker of a large loss into pieces. No other batch of these runs has several records. */

@@ -64,14 +64,14 @@ public final class OperatorRun {
     private final boolean compacts;
     private long slowestConvergenceMillis;
 
-    private OperatorRun(long seed, boolean compacts, Timeline timeline) {
+    private OperatorRun(long seed, boolean compacts, boolean transacts, Timeline timeline) {
         this.compacts = compacts;
         Prng prng = new Prng(seed);
         SimulationOptions options =
                 SimulationOptions.draw(prng.split(), Set.of()).withDefaultTimeouts();
         founders = prng.nextInt(5) == 0 ? 5 : 3;
         cluster = new UncheckedCluster(prng, options, founders, founders + 1, prng.nextInt(5) == 0, timeline);
-        clients = new ClusterClients(cluster);
+        clients = new ClusterClients(cluster, transacts);
         faults = new Faults(cluster, clients);
         voters = new VoterChecker(cluster, faults);
         health = new HealthChecker(cluster, faults);
@@ -87,12 +87,17 @@ public final class OperatorRun {
 
     /** @throws Violation at the first broken promise */
     public static SimulationReport run(long seed, Timeline timeline) {
-        return run(seed, drawsCompaction(seed), timeline);
+        return run(seed, drawsCompaction(seed), TransactionClients.areDrawnBy(seed), timeline);
+    }
+
+    /** Gives the seed transactions, whether it draws them or not. */
+    public static SimulationReport runWithTransactions(long seed, Timeline timeline) {
+        return run(seed, drawsCompaction(seed), true, timeline);
     }
 
     /** @param compacts whether most topics are compacted */
-    public static SimulationReport run(long seed, boolean compacts, Timeline timeline) {
-        return new OperatorRun(seed, compacts, timeline).run(seed);
+    public static SimulationReport run(long seed, boolean compacts, boolean transacts, Timeline timeline) {
+        return new OperatorRun(seed, compacts, transacts, timeline).run(seed);
     }
 
     private static boolean drawsCompaction(long seed) {
@@ -101,8 +106,12 @@ public final class OperatorRun {
 
     /** Runs a seed, and returns its timeline and its report or failure. */
     public static String describe(long seed) {
+        return describe(seed, false);
+    }
+
+    public static String describe(long seed, boolean forcesTransactions) {
         Timeline timeline = new Timeline(true);
-        OperatorRun run = new OperatorRun(seed, drawsCompaction(seed), timeline);
+        OperatorRun run = new OperatorRun(seed, drawsCompaction(seed), forcesTransactions || TransactionClients.areDrawnBy(seed), timeline);
         String outcome;
         try {
             outcome = run.run(seed).toString();
@@ -374,7 +383,7 @@ public final class OperatorRun {
     /** The status has said healthy, so all that has three replicas must go on without any one node. */
     private void loseOneNode() {
         List<PartitionClients> replicated = clients.present().stream()
-                .filter(partition -> clients.replicasOf(partition.partition()).size() >= 3)
+                .filter(partition -> cluster.holdersOf(partition.partition()).size() >= 3)
                 .toList();
         faults.kill(cluster.any(cluster.up()));
         replicated.forEach(clients::awaitAppend);

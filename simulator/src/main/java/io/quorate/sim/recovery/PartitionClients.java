@@ -108,11 +108,15 @@ final class PartitionClients {
     }
 
     private void send(AppendTarget leader, Payload batch) {
+        Runnable appended = history.beforeAppend(batch);
         leader.append(batch, new AppendListener() {
             @Override
             public void onCommitted(long offset, long generation, boolean isDuplicate) {
                 history.onAcknowledged(offset, isDuplicate ? 0 : generation, batch);
                 acknowledged++;
+                if (!isDuplicate) {
+                    appended.run();
+                }
                 if (Objects.equals(batch, pending)) {
                     pending = null;
                     sequence++;

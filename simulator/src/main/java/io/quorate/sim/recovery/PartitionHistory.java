@@ -7,9 +7,11 @@ import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -29,6 +31,13 @@ final class PartitionHistory {
     /** By offset: the acknowledged records that this life must have. */
     private final SortedMap<Long, Payload> promised = new TreeMap<>();
 
+    /** The records of the transactions that this life has committed, until a record follows their commit in the log. */
+    private final List<Payload> lastCommitted = new ArrayList<>();
+
+    /** For a record of a committed transaction, the first one that surely follows the commit. */
+    private final Map<Payload, Payload> afterCommit = new LinkedHashMap<>();
+
+    private int life;
     private long trimmedBelow;
     private boolean isDamaged;
 
@@ -40,6 +49,37 @@ final class PartitionHistory {
     void onAcknowledged(long offset, long generation, Payload batch) {
         onServed(offset, generation, batch);
         promised.put(offset, batch);
+    }
+
+    void onCommitted(Payload batch) {
+        lastCommitted.add(batch);
+    }
+
+    /** Call it before a batch is sent, and the result once that request has appended it. */
+    Runnable beforeAppend(Payload batch) {
+        List<Payload> committed = List.copyOf(lastCommitted);
+        return () -> {
+            committed.forEach(record -> afterCommit.putIfAbsent(record, batch));
+            lastCommitted.removeAll(committed);
+        };
+    }
+
+    boolean keepsCommitOf(Payload batch) {
+        return afterCommit.containsKey(batch) && promised.containsValue(afterCommit.get(batch));
+    }
+
+    /** Whether a replica has served this record in this life. */
+    boolean hasServed(StoredBatch entry) {
+        return Objects.equals(entry.payload(), served.get(entry.baseOffset()));
+    }
+
+    /** Counts the breaks. */
+    int life() {
+        return life;
+    }
+
+    boolean isDamaged() {
+        return isDamaged;
     }
 
     void onRead(StoredBatch entry) {
@@ -95,6 +135,8 @@ final class PartitionHistory {
 
     /** Begins a life that must have only these records. */
     void goBackTo(SortedMap<Long, Payload> kept) {
+        life++;
+        lastCommitted.clear();
         promised.clear();
         promised.putAll(kept);
         served.clear();

@@ -66,6 +66,7 @@ public final class RecoveryRun {
     /** By group id. */
     private final SortedMap<Long, PartitionClients> clients = new TreeMap<>();
 
+    private final TransactionClients transactions;
     private final Set<Sighting> sightings = EnumSet.noneOf(Sighting.class);
     private int topics;
 
@@ -76,6 +77,7 @@ public final class RecoveryRun {
         int founders = prng.nextInt(3) > 0 ? 3 : seed % 2 == 0 ? 7 : 5;
         cluster = new UncheckedCluster(prng, options, founders, founders, true, new Timeline(false));
         nodes = cluster.nodes;
+        transactions = new TransactionClients(cluster, TransactionClients.areDrawnBy(seed), this::reachable);
     }
 
     /** @throws Violation at the first broken promise */
@@ -107,6 +109,7 @@ public final class RecoveryRun {
         replaceGoneNodes();
         work(500, false);
         clients.values().forEach(this::check);
+        transactions.check(List.copyOf(clients.values()), cluster::holdersOf);
     }
 
     // ---- before the recovery
@@ -121,6 +124,7 @@ public final class RecoveryRun {
                     cluster.any(reachable()).onLoop(runtime -> partition.read(runtime.api()));
                 }
             }
+            transactions.work(List.copyOf(clients.values()));
             if (isTroubled && prng.nextInt(8) == 0) {
                 makeTrouble();
             }

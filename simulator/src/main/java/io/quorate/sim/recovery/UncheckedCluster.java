@@ -4,6 +4,7 @@ package io.quorate.sim.recovery;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.replication.group.MemberId;
@@ -101,6 +102,12 @@ final class UncheckedCluster {
                 .flatMap(node -> node.sources().stream())
                 .max(Comparator.comparingLong(Sources::registryIndex))
                 .map(Sources::registry);
+    }
+
+    List<UncheckedNode> holdersOf(TopicPartition partition) {
+        return registry().flatMap(registry -> registry.partition(partition.groupId())).orElseThrow().replicas().stream()
+                .map(this::nodeOf)
+                .toList();
     }
 
     /** The replica that leads a group in the highest term. */

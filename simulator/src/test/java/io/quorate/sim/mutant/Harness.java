@@ -20,6 +20,8 @@ enum Harness {
     COMPACTION(SeedRun.WithCompaction.class, Invariant.values()),
     /** Clusters with compacted topics and an operator, who also recovers and restores them. */
     OPERATOR(SeedRun.WithOperator.class, Invariant.values()),
+    /** Clusters with transactions and that operator. */
+    OPERATOR_TRANSACTIONS(SeedRun.WithOperatorAndTransactions.class, Invariant.values()),
     /** Hundreds of groups that elect leaders at once, on slow disks. */
     STORM(SeedRun.Storm.class, Invariant.values()),
 

@@ -63,7 +63,15 @@ public final class SeedRun implements LongFunction<String> {
     public static final class WithOperator implements LongFunction<String> {
         @Override
         public String apply(long seed) {
-            return outcomeOf(() -> OperatorRun.run(seed, true, new Timeline(false)));
+            return outcomeOf(() -> OperatorRun.run(seed, true, false, new Timeline(false)));
+        }
+    }
+
+    /** Runs an {@link OperatorRun} with transactions. */
+    public static final class WithOperatorAndTransactions implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> OperatorRun.runWithTransactions(seed, new Timeline(false)));
         }
     }
 

@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.recovery;
+
+import io.quorate.node.api.Freshness;
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.NodeApi;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSink;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.raft.log.Payload;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.machine.UncheckedNode;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Reads the committed records of one partition. Where an operator may have accepted a loss, it may get any record. */
+final class CommittedReader {
+
+    private static final ReadSpec.From START = new ReadSpec.From.Earliest();
+
+    /** @param next where the reader goes on */
+    private record Read(List<StoredBatch> batches, ReadSpec.From next, Marks marks) {}
+
+    private final UncheckedCluster cluster;
+    private final PartitionClients clients;
+    private final PartitionHistory history;
+    private final Map<Payload, WrittenTransaction> transactions;
+
+    private final List<StoredBatch> seen = new ArrayList<>();
+    private ReadSpec.From position = START;
+
+    /** @param transactions by each of their records */
+    CommittedReader(UncheckedCluster cluster, PartitionClients clients, Map<Payload, WrittenTransaction> transactions) {
+        this.cluster = cluster;
+        this.clients = clients;
+        this.history = clients.history();
+        this.transactions = transactions;
+    }
+
+    /** Goes on at any replica. A reader that is warned waits for the next check. */
+    void poll(NodeApi node) {
+        ReadSpec.From from = position;
+        read(node, from, ReadConsistency.LOCAL, result -> {
+            if (result instanceof Result.Ok<Read> more && position.equals(from)) {
+                seen.addAll(more.value().batches());
+                position = more.value().next();
+            }
+        });
+    }
+
+    private void read(NodeApi node, ReadSpec.From from, ReadConsistency consistency, Consumer<Result<Read>> answer) {
+        List<StoredBatch> all = new ArrayList<>();
+        ReadSink sink = new ReadSink() {
+            private ReadSpec.From next = from;
+
+            @Override
+            public boolean isReady() {
+                return true;
+            }
+
+            @Override
+            public void onSlice(Slice slice) {
+                slice.batches().forEach(CommittedReader.this::checkCommitted);
+                all.addAll(slice.batches());
+                if (slice.lastGeneration() > 0) {
+                    next = new ReadSpec.From.Offset(slice.nextOffset(), slice.lastGeneration());
+                } else if (!slice.batches().isEmpty()) {
+                    StoredBatch last = all.get(all.size() - 1);
+                    next = new ReadSpec.From.Offset(last.nextOffset(), last.generation());
+                }
+            }
+
+            @Override
+            public void onCaughtUp(Marks marks) {
+                // The read does not follow.
+            }
+
+            @Override
+            public void onEnd(Marks marks) {
+                answer.accept(new Result.Ok<>(new Read(all, next, marks)));
+            }
+
+            @Override
+            public void onRefused(Refusal refusal) {
+                answer.accept(new Result.Refused<>(refusal));
+            }
+        };
+        Freshness freshness = Freshness.of(consistency).withCommitted(true);
+        node.read(clients.partition(), new ReadSpec(from, OptionalLong.empty(), 0, false, freshness), sink)
+                .ifOkOrElse(session -> {}, sink::onRefused);
+    }
+
+    private void checkCommitted(StoredBatch batch) {
+        WrittenTransaction transaction = transactions.get(batch.payload());
+        Violation.require(
+                transaction == null || transaction.isCommitAsked || history.isDamaged(),
+                Invariant.ONLY_COMMITTED_IS_READ,
+                "a committed reader of %s gets offset %d, but nobody has asked to commit %s",
+                clients.partition(),
+                batch.baseOffset(),
+                transaction);
+    }
+
+    /** Waits until these replicas have the end of every transaction. No writer may work meanwhile. */
+    void awaitStable(List<UncheckedNode> holders) {
+        for (UncheckedNode holder : holders) {
+            cluster.await(
+                    "the stable offset of " + clients.partition() + " at n" + holder.id(),
+                    () -> ask(List.of(holder), new ReadSpec.From.Latest()) instanceof Result.Ok<Read> read
+                            && read.value().marks().stableOffset()
+                                    == read.value().marks().highWatermark());
+        }
+    }
+
+    /** Checks what each replica serves and what the reader is told, lets it start again, and returns the records. */
+    Set<Payload> check(List<UncheckedNode> holders) {
+        SortedMap<Long, Payload> promised = history.promised();
+        List<Read> logs = holders.stream().map(this::readAll).toList();
+        Set<Payload> first = lastingOf(logs.get(0).batches());
+        for (Read log : history.isDamaged() ? List.<Read>of() : logs) {
+            history.checkKept(promised, log.batches(), log.marks().horizon());
+            Violation.require(
+                    lastingOf(log.batches()).equals(first),
+                    Invariant.ALL_OR_NONE,
+                    "the replicas of %s serve different committed records",
+                    clients.partition());
+        }
+        checkPosition(logs.get(0), first);
+        Result<Read> again = ask(holders, logs.get(0).next());
+        Violation.require(
+                !again.isRefusedAs(Reason.HISTORY_CHANGED),
+                Invariant.READER_IS_WARNED,
+                "a committed reader of %s has begun anew, and is told: %s",
+                clients.partition(),
+                again);
+        seen.clear();
+        position = START;
+        return first;
+    }
+
+    private Set<Payload> lastingOf(List<StoredBatch> batches) {
+        return batches.stream()
+                .filter(this::lasts)
+                .map(StoredBatch::payload)
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    private boolean lasts(StoredBatch batch) {
+        return !KeyedRecords.isLoss(batch) && lasts(batch.baseOffset(), batch.payload());
+    }
+
+    /** Whether neither a trim nor compaction may remove this record. */
+    boolean lasts(long offset, Payload batch) {
+        return offset >= history.trimmedBelow() && !KeyedRecords.isReplaceable(batch);
+    }
+
+    /** The reader must be sent back to the first record that it has seen and that does not count any more. */
+    private void checkPosition(Read log, Set<Payload> kept) {
+        Result<Read> resumed = ask(cluster.nodes, position);
+        long goesOnAt = resumed instanceof Result.Refused<Read> refused && resumed.isRefusedAs(Reason.HISTORY_CHANGED)
+                ? Long.parseLong(refused.refusal().metadata().getOrDefault("next_offset", ""))
+                : Long.MAX_VALUE;
+        Optional<StoredBatch> lost = seen.stream()
+                .filter(batch -> !history.isDamaged() && lasts(batch) && !kept.contains(batch.payload()))
+                .findFirst();
+        lost.ifPresent(batch -> {
+            Violation.require(
+                    goesOnAt <= Math.max(batch.baseOffset(), log.marks().lowWatermark()),
+                    Invariant.READER_IS_WARNED,
+                    "a committed reader of %s at %s has seen offset %d, which does not count any more, and gets %s",
+                    clients.partition(),
+                    position,
+                    batch.baseOffset(),
+                    goesOnAt == Long.MAX_VALUE ? "no warning" : resumed);
+            if (history.hasServed(batch)) {
+                cluster.sightings.met(RareState.READER_TOLD_OF_LOST_COMMIT);
+            }
+        });
+    }
+
+    private Read readAll(UncheckedNode holder) {
+        Result<Read> all = ask(List.of(holder), START);
+        if (all instanceof Result.Ok<Read> log) {
+            return log.value();
+        }
+        throw Violation.of(Invariant.CONVERGENCE, "%s cannot be read: %s", clients.partition(), all);
+    }
+
+    /** Returns the first linearizable answer that is about the position, and not about the replica. */
+    private Result<Read> ask(List<UncheckedNode> nodes, ReadSpec.From from) {
+        List<Result<Read>> answers = new ArrayList<>();
+        cluster.await("a committed read of " + clients.partition(), () -> {
+            nodes.forEach(node -> node.onLoop(
+                    runtime -> read(runtime.api(), from, ReadConsistency.LINEARIZABLE_ANY_REPLICA, answer -> {
+                        if (answer instanceof Result.Ok
+                                || Stream.of(Reason.HISTORY_CHANGED, Reason.BEYOND_TAIL, Reason.TRIMMED)
+                                        .anyMatch(answer::isRefusedAs)) {
+                            answers.add(answer);
+                        }
+                    })));
+            cluster.pass(UncheckedCluster.STEP_MILLIS);
+            return !answers.isEmpty();
+        });
+        return answers.get(0);
+    }
+}
