@@ -111,6 +111,33 @@ class LargeSurveyTest {
     }
 
     @Test
+    @DisplayName("names what an accepted loss does to transactions only in a cluster that has any")
+    void lossWithTransactions() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 1)) {
+            for (int node = 1; node <= 3; node++) {
+                nodes.change(node, view -> {
+                    view.getTopicsBuilder(0).getPartitionsBuilder(1).clearLeaderId();
+                    view.getLocalGroupsBuilder(1)
+                            .setRole(ReplicaRole.REPLICA_ROLE_QUARANTINED)
+                            .clearLeaderId()
+                            .setFailure("damaged");
+                });
+            }
+            Ran without = run(nodes.address(1), "topic accept-loss orders-0/1");
+            nodes.whole = view -> view.addInternalTopicsBuilder()
+                    .setName("@transactions")
+                    .addPartitionsBuilder()
+                    .setGroupId(5_000)
+                    .addReplicas(1);
+
+            Ran with = run(nodes.address(1), "topic accept-loss orders-0/1");
+
+            assertTrue(without.err().contains("for good") && !without.err().contains("transactions"), without::toString);
+            assertTrue(with.err().contains("aborted records may become visible"), with::toString);
+        }
+    }
+
+    @Test
     @DisplayName("cannot tell whether a partition without a leader is damaged while replicas do not answer")
     void lossUnknown() throws IOException {
         try (DescribingNodes nodes = new DescribingNodes(3, 1)) {

@@ -13,6 +13,7 @@ import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.wire.text.FileKind;
 import java.nio.file.Path;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -49,12 +50,14 @@ final class NodeAdoptVerb extends Verb {
             throw notFound("no directory " + path);
         }
         try {
+            Optional<String> warning = Adoption.warning(new NioDisk(), path);
             Owner owner = Adoption.adopt(new NioDisk(), path, System.currentTimeMillis())
                     .orElseThrow(() -> notFound(path + " is not a node's data directory"));
             output.print(
                     terminal(),
                     "node " + owner.nodeId() + " of cluster '" + owner.clusterId() + "' continues with the data in "
                             + path);
+            warning.ifPresent(text -> terminal().error("warning: " + text));
             return ExitCode.OK;
         } catch (RecoveryRefusedException e) {
             throw new CliException(

@@ -13,6 +13,8 @@ import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.grpc.DirectChannels;
+import io.quorate.node.api.InternalTopic;
+import io.quorate.node.api.TransactionApi;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
@@ -95,7 +97,7 @@ final class AcceptLossVerb extends ClientVerb {
             List<NodeView> damaged =
                     isInBase ? List.of(cluster.node(partition.leaderId()).orElseThrow()) : damaged(cluster, partition);
             addresses = damaged.stream().map(probe::addressOf).toList();
-            confirmation.require(terminal(), List.of(price(partition) + (isInBase ? "; " + OLDER_VALUES : "")));
+            confirmation.require(terminal(), List.of(price(partition) + (isInBase ? "; " + OLDER_VALUES : aboutTransactions(cluster, partition))));
         }
         AcceptLossResponse lost = acceptOnOne(
                 addresses,
@@ -122,6 +124,16 @@ final class AcceptLossVerb extends ClientVerb {
                 + partition.quarantined().entrySet().stream()
                         .map(damage -> "; node " + damage.getKey() + ": " + damage.getValue())
                         .collect(Collectors.joining());
+    }
+
+    /** Only a log has the markers of transactions. Packs have neither open nor aborted records. */
+    private static String aboutTransactions(ClusterSnapshot cluster, GroupView partition) {
+        if (cluster.partition(TransactionApi.TOPIC, 0).isEmpty()) {
+            return "";
+        }
+        return InternalTopic.holdsRecords(partition.topic())
+                ? "; if transactions wrote there, they may be torn, aborted records may become visible, and committed ones may be hidden"
+                : "; transactions may be torn, because their outcomes or offsets may be lost";
     }
 
     private static String sentence(String partition, AcceptLossResponse lost, boolean isInBase) {

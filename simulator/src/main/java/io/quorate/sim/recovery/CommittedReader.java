@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -141,7 +140,7 @@ final class CommittedReader {
                     "the replicas of %s serve different committed records",
                     clients.partition());
         }
-        checkPosition(logs.get(0), first);
+        checkPosition(first);
         Result<Read> again = ask(holders, logs.get(0).next());
         Violation.require(
                 !again.isRefusedAs(Reason.HISTORY_CHANGED),
@@ -170,28 +169,31 @@ final class CommittedReader {
         return offset >= history.trimmedBelow() && !KeyedRecords.isReplaceable(batch);
     }
 
-    /** The reader must be sent back to the first record that it has seen and that does not count any more. */
-    private void checkPosition(Read log, Set<Payload> kept) {
+    /** The reader must be warned if a record that it has seen does not count any more. */
+    private void checkPosition(Set<Payload> kept) {
         Result<Read> resumed = ask(cluster.nodes, position);
         long goesOnAt = resumed instanceof Result.Refused<Read> refused && resumed.isRefusedAs(Reason.HISTORY_CHANGED)
                 ? Long.parseLong(refused.refusal().metadata().getOrDefault("next_offset", ""))
                 : Long.MAX_VALUE;
-        Optional<StoredBatch> lost = seen.stream()
-                .filter(batch -> !history.isDamaged() && lasts(batch) && !kept.contains(batch.payload()))
-                .findFirst();
-        lost.ifPresent(batch -> {
+        for (StoredBatch batch : history.isDamaged() ? List.<StoredBatch>of() : seen) {
+            if (!lasts(batch) || kept.contains(batch.payload())) {
+                continue;
+            }
+            // A log cannot tell where another history has left it, if that was before its own first break.
+            boolean isAborted = history.hasServed(batch);
             Violation.require(
-                    goesOnAt <= Math.max(batch.baseOffset(), log.marks().lowWatermark()),
+                    isAborted ? goesOnAt <= batch.baseOffset() : goesOnAt < Long.MAX_VALUE,
                     Invariant.READER_IS_WARNED,
-                    "a committed reader of %s at %s has seen offset %d, which does not count any more, and gets %s",
+                    "a committed reader of %s at %s has seen offset %d, which is %s now, and gets %s",
                     clients.partition(),
                     position,
                     batch.baseOffset(),
+                    isAborted ? "aborted" : "lost",
                     goesOnAt == Long.MAX_VALUE ? "no warning" : resumed);
-            if (history.hasServed(batch)) {
+            if (isAborted) {
                 cluster.sightings.met(RareState.READER_TOLD_OF_LOST_COMMIT);
             }
-        });
+        }
     }
 
     private Read readAll(UncheckedNode holder) {

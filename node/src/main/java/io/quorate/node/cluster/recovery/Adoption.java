@@ -11,10 +11,13 @@ import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.api.TransactionApi;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.LifeCodec;
 import io.quorate.node.replication.compaction.BaseFiles;
+import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.seam.Life;
 import io.quorate.raft.Prng;
@@ -85,6 +88,21 @@ public final class Adoption {
                         node.clusterId(),
                         node.id().value(),
                         Optional.of(node.directory().incarnation()));
+            }
+        });
+    }
+
+    /** Says what a restore does to transactions; empty unless the directory of this stopped node knows of any. */
+    public static Optional<String> warning(Disk disk, Path directory) {
+        return StoppedNode.open(disk, directory).flatMap(opened -> {
+            try (StoppedNode node = opened;
+                    LogStore store = node.dryRun(node.readJournal(), Survey.REGISTRY)) {
+                return Survey.replay(GroupLog.of(store))
+                        .topic(TransactionApi.TOPIC)
+                        .map(used -> Plan.describeTransactions(true));
+            } catch (StorageException | UnreadableLogException unusable) {
+                // The node reports it, and gets the registry from its peers.
+                return Optional.empty();
             }
         });
     }

@@ -6,6 +6,7 @@ import io.quorate.internal.v1.PlannedSurvivor;
 import io.quorate.internal.v1.RecoveryPlan;
 import io.quorate.internal.v1.SurveyedPeer;
 import io.quorate.node.api.InternalTopic;
+import io.quorate.node.api.TransactionApi;
 import io.quorate.node.replication.group.GroupName;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,6 +108,10 @@ public final class Plan {
                     + " the first lost offset, and others may read records again; a reader that keeps its own offset"
                     + " without a generation must be moved back by hand");
         }
+        if (groups().stream().anyMatch(group -> group.name().topic().equals(TransactionApi.TOPIC))) {
+            boolean mayTear = groups().stream().anyMatch(group -> group.verdict() != Verdict.COMPLETE);
+            lines.add("warning: " + describeTransactions(mayTear));
+        }
         if (message.getLife().getGeneration() > Integer.MAX_VALUE) {
             lines.add("warning: generations start at " + message.getLife().getGeneration() + ", and leader epochs end"
                     + " at " + Integer.MAX_VALUE + ", so Kafka's clients are not told of this break");
@@ -116,6 +121,14 @@ public final class Plan {
                     + " survivor, they can serve as the old cluster");
         }
         return lines;
+    }
+
+    /** @param mayTear whether the break may lose entries of some logs */
+    static String describeTransactions(boolean mayTear) {
+        return "open transactions are aborted, and their producers must start again"
+                + (mayTear
+                        ? "; the latest committed ones may be torn, because each partition and group may keep or lose its part"
+                        : "");
     }
 
     static String describeSetAside(List<Integer> nodes) {

@@ -278,7 +278,7 @@ final class Survey {
     }
 
     /** Applies entries of unknown fate too, since they may have been acknowledged. */
-    private static MetadataStateMachine replay(GroupLog log) {
+    static MetadataStateMachine replay(GroupLog log) {
         MetadataStateMachine registry = new MetadataStateMachine((request, outcome) -> {});
         log.state().ifPresent(registry::restore);
         long last = log.store().recovered().terms().lastIndex();
