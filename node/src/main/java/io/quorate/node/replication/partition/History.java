@@ -158,7 +158,8 @@ final class History {
      * @param committed whether the reader has seen only committed records. A break may then have lost just their commit
      */
     void compare(long offset, long generation, boolean committed, Consumer<Result<OptionalLong>> answer) {
-        long unstable = committed ? partition.machine().transactions().unstableAfter(generation) : Long.MAX_VALUE;
+        long shared = mayBeForeign(generation) ? lastBeforeFirstBreak() : generation;
+        long unstable = committed ? partition.machine().transactions().unstableAfter(shared) : Long.MAX_VALUE;
         compare(
                 offset,
                 generation,
@@ -182,7 +183,7 @@ final class History {
     }
 
     private void compareWithBreaks(long offset, long generation, Consumer<Result<OptionalLong>> answer) {
-        if (generation > appliedTerm() || mayBeOfOtherHistory(generation)) {
+        if (mayBeForeign(generation)) {
             findEnd(
                     lastBeforeFirstBreak(),
                     found -> answer.accept(found.flatMap(end -> changedAt(Math.min(offset, end.offset())))));
@@ -201,6 +202,10 @@ final class History {
                             ? new Result.Ok<>(OptionalLong.empty())
                             : changedAt(Math.min(offset, end.offset()));
                 })));
+    }
+
+    private boolean mayBeForeign(long generation) {
+        return generation > appliedTerm() || mayBeOfOtherHistory(generation);
     }
 
     /**
