@@ -37,6 +37,7 @@ public final class OperatorRun {
     private static final int STEP_MILLIS = 2 * UncheckedCluster.STEP_MILLIS;
     private static final long COMPACTION_SALT = 0x5461626C65L;
     private static final int COMPACTION_IN_ONE_RUN_OF = 3;
+    private static final long TRANSACTION_SALT = 0x5472616E73L;
     private static final int STATUS_EVERY_STEPS = 12;
     private static final int MEND_EVERY_MILLIS = 400;
     private static final int WHOLE_WITHIN_MILLIS = 40_000;
@@ -87,7 +88,7 @@ public final class OperatorRun {
 
     /** @throws Violation at the first broken promise */
     public static SimulationReport run(long seed, Timeline timeline) {
-        return run(seed, drawsCompaction(seed), TransactionClients.areDrawnBy(seed), timeline);
+        return run(seed, drawsCompaction(seed), drawsTransactions(seed), timeline);
     }
 
     /** Gives the seed transactions, whether it draws them or not. */
@@ -98,6 +99,11 @@ public final class OperatorRun {
     /** @param compacts whether most topics are compacted */
     public static SimulationReport run(long seed, boolean compacts, boolean transacts, Timeline timeline) {
         return new OperatorRun(seed, compacts, transacts, timeline).run(seed);
+    }
+
+    /** Half of the seeds have transactions. */
+    public static boolean drawsTransactions(long seed) {
+        return new Prng(seed ^ TRANSACTION_SALT).nextInt(2) == 0;
     }
 
     private static boolean drawsCompaction(long seed) {
@@ -111,7 +117,7 @@ public final class OperatorRun {
 
     public static String describe(long seed, boolean forcesTransactions) {
         Timeline timeline = new Timeline(true);
-        OperatorRun run = new OperatorRun(seed, drawsCompaction(seed), forcesTransactions || TransactionClients.areDrawnBy(seed), timeline);
+        OperatorRun run = new OperatorRun(seed, drawsCompaction(seed), forcesTransactions || drawsTransactions(seed), timeline);
         String outcome;
         try {
             outcome = run.run(seed).toString();

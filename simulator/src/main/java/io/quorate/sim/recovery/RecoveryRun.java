@@ -77,7 +77,7 @@ public final class RecoveryRun {
         int founders = prng.nextInt(3) > 0 ? 3 : seed % 2 == 0 ? 7 : 5;
         cluster = new UncheckedCluster(prng, options, founders, founders, true, new Timeline(false));
         nodes = cluster.nodes;
-        transactions = new TransactionClients(cluster, TransactionClients.areDrawnBy(seed), this::reachable);
+        transactions = new TransactionClients(cluster, OperatorRun.drawsTransactions(seed), this::reachable);
     }
 
     /** @throws Violation at the first broken promise */

@@ -4,7 +4,6 @@ package io.quorate.sim.recovery;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
@@ -31,7 +30,6 @@ import java.util.function.Supplier;
  */
 final class TransactionClients {
 
-    private static final long SALT = 0x5472616E73L;
     private static final int WRITERS = 2;
     private static final int PARTS_MAX = 3;
 
@@ -55,11 +53,6 @@ final class TransactionClients {
                     request -> reachable.get().forEach(node -> node.onLoop(runtime -> request.accept(runtime.api()))),
                     this::begin));
         }
-    }
-
-    /** Half of the seeds have transactions. */
-    static boolean areDrawnBy(long seed) {
-        return new Prng(seed ^ SALT).nextInt(2) == 0;
     }
 
     private WrittenTransaction begin(String label, ProducerEpoch producer) {
