@@ -132,7 +132,8 @@ class LargeSurveyTest {
 
             Ran with = run(nodes.address(1), "topic accept-loss orders-0/1");
 
-            assertTrue(without.err().contains("for good") && !without.err().contains("transactions"), without::toString);
+            assertTrue(
+                    without.err().contains("for good") && !without.err().contains("transactions"), without::toString);
             assertTrue(with.err().contains("aborted records may become visible"), with::toString);
         }
     }

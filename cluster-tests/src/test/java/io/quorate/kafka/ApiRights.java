@@ -62,6 +62,7 @@ import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -348,6 +349,16 @@ public final class ApiRights {
         add(
                 "write transaction pay, read group shop",
                 new AddOffsetsToTxnRequestData().setTransactionalId(TRANSACTION).setGroupId(GROUP));
+        add(
+                "write transaction pay, read group shop, read topic orders",
+                new TxnOffsetCommitRequestData()
+                        .setTransactionalId(TRANSACTION)
+                        .setGroupId(GROUP)
+                        .setTopics(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic()
+                                .setName(TOPIC)
+                                .setTopicId(id)
+                                .setPartitions(
+                                        List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition())))));
         add("write transaction pay", new EndTxnRequestData().setTransactionalId(TRANSACTION));
         add("login", new ListTransactionsRequestData());
         add(

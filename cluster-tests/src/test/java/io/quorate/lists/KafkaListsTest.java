@@ -69,6 +69,7 @@ class KafkaListsTest {
         row(ApiMessageType.DELETE_RECORDS, NO_LIMIT, Map.of("offset", -2L));
         row(ApiMessageType.FIND_COORDINATOR, 10_000, Map.of("coordinator_keys", GROUP));
         row(ApiMessageType.OFFSET_COMMIT, 12_000, Map.of("generation_id_or_member_epoch", -1));
+        row(ApiMessageType.TXN_OFFSET_COMMIT, 12_000, Map.of("transactional_id", "pay"));
         row(ApiMessageType.OFFSET_FETCH, 10_000, Map.of("member_epoch", -1));
         row(ApiMessageType.OFFSET_DELETE, NO_LIMIT, Map.of());
         row(

@@ -63,7 +63,9 @@ class OperatorRunTest {
 
     private static SimulationReport run(long seed) {
         try {
-            return TRANSACTS ? OperatorRun.runWithTransactions(seed, new Timeline(false)) : OperatorRun.run(seed, new Timeline(false));
+            return TRANSACTS
+                    ? OperatorRun.runWithTransactions(seed, new Timeline(false))
+                    : OperatorRun.run(seed, new Timeline(false));
         } catch (Violation broken) {
             throw new AssertionError(
                     "-Doperator.first=" + seed + " -Doperator.seeds=1: " + broken.getMessage(), broken);

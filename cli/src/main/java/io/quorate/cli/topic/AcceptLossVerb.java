@@ -97,7 +97,10 @@ final class AcceptLossVerb extends ClientVerb {
             List<NodeView> damaged =
                     isInBase ? List.of(cluster.node(partition.leaderId()).orElseThrow()) : damaged(cluster, partition);
             addresses = damaged.stream().map(probe::addressOf).toList();
-            confirmation.require(terminal(), List.of(price(partition) + (isInBase ? "; " + OLDER_VALUES : aboutTransactions(cluster, partition))));
+            confirmation.require(
+                    terminal(),
+                    List.of(price(partition)
+                            + (isInBase ? "; " + OLDER_VALUES : aboutTransactions(cluster, partition))));
         }
         AcceptLossResponse lost = acceptOnOne(
                 addresses,

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.recovery.Adoption;
-import io.quorate.logstore.sim.SimulatedDisk;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

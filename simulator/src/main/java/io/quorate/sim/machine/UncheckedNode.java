@@ -90,9 +90,13 @@ public final class UncheckedNode {
         List<NodeId> all =
                 Stream.concat(founders.stream(), Stream.of(id)).distinct().toList();
         ScrubSettings scrub = scrubs ? SimulatedNode.SCRUB : ScrubSettings.DEFAULT;
-        this.joining = SimulatedNode.settings(id, all, options, true, scrub).with(GROUPS).with(TRANSACTIONS);
+        this.joining = SimulatedNode.settings(id, all, options, true, scrub)
+                .with(GROUPS)
+                .with(TRANSACTIONS);
         this.settings = founders.contains(id)
-                ? SimulatedNode.settings(id, founders, options, false, scrub).with(GROUPS).with(TRANSACTIONS)
+                ? SimulatedNode.settings(id, founders, options, false, scrub)
+                        .with(GROUPS)
+                        .with(TRANSACTIONS)
                 : joining;
         this.time = time;
         this.network = network;

@@ -8,7 +8,6 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;

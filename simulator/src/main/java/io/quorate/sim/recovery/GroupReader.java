@@ -98,7 +98,8 @@ final class GroupReader {
         found.offsets().forEach(transactions::onFetched);
         if (found.pending().isEmpty()) {
             then.accept(found.offsets().stream()
-                    .filter(offset -> offset.partition().partition() == clients.partition().partition())
+                    .filter(offset -> offset.partition().partition()
+                            == clients.partition().partition())
                     .mapToLong(OffsetApi.Offset::offset)
                     .findFirst()
                     .orElse(0));

@@ -117,7 +117,8 @@ public final class OperatorRun {
 
     public static String describe(long seed, boolean forcesTransactions) {
         Timeline timeline = new Timeline(true);
-        OperatorRun run = new OperatorRun(seed, drawsCompaction(seed), forcesTransactions || drawsTransactions(seed), timeline);
+        OperatorRun run =
+                new OperatorRun(seed, drawsCompaction(seed), forcesTransactions || drawsTransactions(seed), timeline);
         String outcome;
         try {
             outcome = run.run(seed).toString();

@@ -57,7 +57,8 @@ final class TransactionClients {
 
     private WrittenTransaction begin(String label, ProducerEpoch producer) {
         WrittenTransaction transaction = new WrittenTransaction(label, producer);
-        for (PartitionClients target : cluster.some(1 + cluster.prng.nextInt(Math.min(PARTS_MAX, present.size())), present)) {
+        for (PartitionClients target :
+                cluster.some(1 + cluster.prng.nextInt(Math.min(PARTS_MAX, present.size())), present)) {
             Payload batch = KeyedRecords.inTransaction(
                     producer, label + " in " + target.partition(), target.isCompacted(), cluster.prng);
             transaction.parts.add(new WrittenTransaction.Part(target, batch));

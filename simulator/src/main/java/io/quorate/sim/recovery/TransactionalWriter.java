@@ -75,7 +75,8 @@ final class TransactionalWriter {
         } else if (!transaction.unacknowledged().isEmpty() && steps++ < STEPS_UNTIL_ABORT) {
             transaction.unacknowledged().forEach(part -> atAll.accept(node -> append(node, transaction, part)));
         } else if (prng.nextInt(30) == 0) {
-            // The writer dies. Its successor aborts the transaction, or has another name and leaves that to the time-out.
+            // The writer dies. Its successor aborts the transaction, or has another name and leaves that to the
+            // time-out.
             name = prng.nextInt(2) == 0 ? name : family + "-" + transactions;
             goOn(null);
         } else {
@@ -139,7 +140,10 @@ final class TransactionalWriter {
                                         group,
                                         OffsetApi.Sender.NO_MEMBER,
                                         List.of(new OffsetApi.Offset(
-                                                offset.partition(), offset.offset(), offset.leaderEpoch(), transaction.label)),
+                                                offset.partition(),
+                                                offset.offset(),
+                                                offset.leaderEpoch(),
+                                                transaction.label)),
                                         new TransactionRef(name, true),
                                         transaction.producer,
                                         new TransactionApi.Connection(0, 0),
