@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
+import io.quorate.node.protocol.rpc.SocketMemory;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -68,12 +70,16 @@ final class HttpPorts implements Backend {
     /** Scrapes at the same time share one view, so that they cannot keep the node's loop busy. HTTP loop only. */
     private CompletableFuture<ByteString> scrape = CompletableFuture.completedFuture(ByteString.EMPTY);
 
-    /** @param view asks the node's own loop for its view of the cluster */
+    /**
+     * @param memory that of the node's other sockets. A pool of its own would never get a chunk once theirs has taken all
+     * @param view asks the node's own loop for its view of the cluster
+     */
     HttpPorts(
             ServerOptions options,
             Entrances entrances,
             TrustedOrigin trustedOrigin,
             int clientPort,
+            SocketMemory memory,
             NodeMetrics metrics,
             Features features,
             Supplier<CompletableFuture<OwnView>> view) {
@@ -86,7 +92,7 @@ final class HttpPorts implements Backend {
         this.features = features;
         String thread = "quorate-" + options.settings().nodeId() + "-http";
         // This loop owns nothing of the log, so a bug on it need not stop the node.
-        this.loop = new NettyEventLoop(thread, bug -> LOG.error("a task of the HTTP server failed", bug));
+        this.loop = new NettyEventLoop(thread, memory, bug -> LOG.error("a task of the HTTP server failed", bug));
         int wanted = options.http().map(HttpOptions::maxConnections).orElse(METRICS_CONNECTIONS);
         int connections = (int) Math.min(wanted, options.settings().fileRoom().files() / FILES_PER_CONNECTION);
         this.server = new HttpServer(thread + "-io", loop, this, HttpLimits.of(connections, maxBatchBytes()));

@@ -58,7 +58,7 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
     private final io.grpc.netty.shaded.io.netty.channel.EventLoop netty;
     private final boolean epoll;
     private final Consumer<Throwable> onUncaught;
-    private final SocketMemory memory = new SocketMemory();
+    private final SocketMemory memory;
 
     /**
      * Creates the loop. Netty starts its thread with the first task.
@@ -66,6 +66,11 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
      * @param onUncaught receives exceptions from tasks, on the loop
      */
     public NettyEventLoop(String threadName, Consumer<Throwable> onUncaught) {
+        this(threadName, new SocketMemory(), onUncaught);
+    }
+
+    NettyEventLoop(String threadName, SocketMemory memory, Consumer<Throwable> onUncaught) {
+        this.memory = memory;
         this.onUncaught = onUncaught;
         this.epoll = Epoll.isAvailable();
         this.group = new Loops(1, ServerThreads.forLoop(threadName));

@@ -301,6 +301,7 @@ public final class QuorateServer implements AutoCloseable {
                 entrances,
                 access.trustedOrigin(),
                 clientPort(),
+                network.memory(),
                 counted,
                 transport.features(),
                 () -> CompletableFuture.supplyAsync(() -> counted.prepareScrape(api()), loop)));
