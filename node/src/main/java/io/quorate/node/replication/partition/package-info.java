@@ -8,6 +8,8 @@
  * {@link io.quorate.node.replication.partition.PartitionReads}, {@link io.quorate.node.replication.partition.LogReader}
  * and {@link io.quorate.node.replication.partition.PartitionLog}.
  * {@link io.quorate.node.replication.partition.PartitionStateMachine} holds the replicated state.
+ *
+ * <p>The package has more than 25 classes because writers and readers share one replica, whose parts must not be public.
  */
 @NullMarked
 package io.quorate.node.replication.partition;
