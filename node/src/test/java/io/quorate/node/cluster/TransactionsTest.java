@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.api.Result;
+import java.util.stream.Stream;
+import io.quorate.node.api.TransactionApi;
+
 import static io.quorate.node.cluster.TransactionalWriter.committed;
 import static io.quorate.node.cluster.TransactionalWriter.textsOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -208,6 +215,72 @@ class TransactionsTest {
                 writer.<ProducerEpoch>ask((api, answer) -> api.abort(writer.name, writer.producer, answer))
                         .refusal()
                         .reason());
+    }
+
+    @Test
+    @DisplayName("goes on at a new leader only with its coordinator's word, because a repair may have lost its end")
+    void inherited() {
+        writer.write(left, "a=1");
+        List<Long> coordinators = VirtualCluster.valueOf(cluster.node(1).api().topic(TransactionApi.TOPIC))
+                .partitions().stream().map(ClusterView.PartitionView::groupId).toList();
+        cluster.network()
+                .drop((to, message) ->
+                        message instanceof PeerMessage.ForGroup forGroup && coordinators.contains(forGroup.groupId()));
+        cluster.leader(left).kill();
+
+        Append append = VirtualCluster.send(writer.target(left, true), writer.batch(1, "a=2"));
+
+        cluster.await("the answer", append::isAnswered);
+        assertEquals(Reason.NO_LEADER, append.refusal.reason());
+    }
+
+    @Test
+    @DisplayName("that an operator aborts is reported as aborted, although the coordinator dies before its answer")
+    void lostAnswerOfAbort() {
+        cluster.awaitLastingLeaders();
+        writer.write(left, "a=1");
+        VirtualNode coordinator = writer.coordinator();
+        List<PeerMessage> lost = new ArrayList<>();
+        // Only the answer to an abort has the outcome, as its last field.
+        cluster.network()
+                .drop((to, message) -> lost.isEmpty()
+                        && message instanceof PeerMessage.Answer answer
+                        && answer.body().size() > 2
+                        && answer.body().asReadOnlyBuffer().getShort(answer.body().size() - 2) == 0x3004
+                        && lost.add(message));
+        Answer<TransactionDescription> answer = new Answer<>();
+        VirtualCluster.valueOf(cluster.node(coordinator.id().value() % 3 + 1).api().transactions())
+                .forceAbort(writer.name, 0, answer::take);
+        cluster.await("the lost answer", () -> !lost.isEmpty());
+
+        coordinator.kill();
+
+        cluster.await("the answer", answer::isThere);
+        assertEquals(State.ABORTED_BY_OPERATOR, answer.value().state());
+    }
+
+    @Test
+    @DisplayName("is listed at any node, although the names of one coordinator exceed a message between nodes")
+    void longList() {
+        cluster.awaitLastingLeaders();
+        List<String> names = IntStream.iterate(0, number -> number + 1)
+                .mapToObj(number -> "%06d".formatted(number) + "x".repeat(TransactionApi.MAX_NAME_BYTES - 6))
+                .filter(name -> CoordinatorRuntime.partitionOf(name, 8) == CoordinatorRuntime.partitionOf(writer.name, 8))
+                .limit(8_000)
+                .toList();
+        TransactionApi api = VirtualCluster.valueOf(writer.coordinator().api().transactions());
+        for (int from = 0; from < names.size(); from += 200) {
+            List<Result<ProducerEpoch>> answers = new ArrayList<>();
+            names.subList(from, from + 200).forEach(name -> api.init(name, "", 1_000, Optional.empty(), answers::add));
+            cluster.await("the names", () -> answers.size() == 200);
+        }
+
+        List<TransactionDescription> all = writer.<List<TransactionDescription>>ask((any, answer) -> any.list(false, answer))
+                .value();
+
+        assertEquals(
+                Stream.concat(names.stream(), Stream.of(writer.name)).toList(),
+                all.stream().map(TransactionDescription::name).toList());
     }
 
     @Test

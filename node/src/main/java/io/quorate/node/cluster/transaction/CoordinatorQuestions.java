@@ -135,14 +135,13 @@ final class CoordinatorQuestions implements TransactionCoordinators {
             case JOIN -> coordinator.join(name, question.getJoin(), into(reply::setNumber, answer));
             case INQUIRE -> coordinator.inquire(name, question.getInquire(), into(reply::setOutcome, answer));
             case DESCRIBE -> coordinator.describe(name, into(reply::addIds, answer));
-            case ABORT -> coordinator.forceAbort(name, question.getAbort(), into(reply::addIds, answer));
-            case LIST ->
-                coordinator.list(into(
-                        all -> reply.addAllIds(all.stream()
-                                .filter(id ->
-                                        !question.getList().getOnlyUnfinished() || !TransactionRules.isFinished(id))
-                                .toList()),
-                        answer));
+            case ABORT ->
+                coordinator.abort(
+                        name,
+                        question.getAbort(),
+                        TransactionOutcome.TRANSACTION_OUTCOME_ABORTED_BY_OPERATOR,
+                        into(reply::addIds, answer));
+            case LIST -> coordinator.list(name, question.getList().getOnlyUnfinished(), answer);
             case QUESTION_NOT_SET ->
                 answer.accept(new Result.Refused<>(Refusal.of(
                         Refusal.Reason.FEATURE_NOT_ENABLED, "the coordinator's release does not know this question")));

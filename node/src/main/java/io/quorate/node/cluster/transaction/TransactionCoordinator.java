@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.transaction;
 
-import static io.quorate.internal.v1.TransactionOutcome.TRANSACTION_OUTCOME_ABORTED_BY_OPERATOR;
+import io.quorate.internal.v1.CoordinatorAnswer;
+import java.util.Iterator;
+
 import static io.quorate.internal.v1.TransactionOutcome.TRANSACTION_OUTCOME_TIMED_OUT;
 
 import io.quorate.internal.v1.CoordinatorQuestion;
@@ -39,6 +41,7 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
     /** A full coordinator forgets this part of its names at once, because choosing them visits all. */
     private static final int EVICTED_PART = 100;
 
+    private static final int PAGE_BYTES = 1 << 20;
     private static final int MAX_EXPIRED_AT_ONCE = 1_000;
 
     /** What this leader knows of an open transaction beyond its state. */
@@ -180,8 +183,22 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
                 answer);
     }
 
-    void list(Consumer<Result<List<TransactionalId>>> answer) {
-        read(() -> new Result.Ok<>(machine.all().stream().map(this::withUntold).toList()), answer);
+    /** Answers with one page of the names after this one. */
+    void list(String after, boolean onlyUnfinished, Consumer<Result<CoordinatorAnswer>> answer) {
+        read(
+                () -> {
+                    CoordinatorAnswer.Builder page = CoordinatorAnswer.newBuilder();
+                    Iterator<TransactionalId> rest = machine.after(after).iterator();
+                    for (int bytes = 0; bytes < PAGE_BYTES && rest.hasNext(); ) {
+                        TransactionalId id = withUntold(rest.next());
+                        if (!onlyUnfinished || !TransactionRules.isFinished(id)) {
+                            page.addIds(id);
+                            bytes += id.getSerializedSize();
+                        }
+                    }
+                    return new Result.Ok<>(page.setMore(rest.hasNext()).build());
+                },
+                answer);
     }
 
     /** An ending transaction shows the participants that it waits for. */
@@ -194,22 +211,8 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
                         .build();
     }
 
-    /** @param producerId 0 matches any */
-    void forceAbort(String name, long producerId, Consumer<Result<TransactionalId>> answer) {
-        describe(
-                name,
-                found -> found.orRefuse(answer, id -> {
-                    boolean isMeant =
-                            producerId == 0 || id.getOpen().getProducer().getId() == producerId;
-                    abort(
-                            name,
-                            isMeant ? id.getOpen().getNumber() : 0,
-                            TRANSACTION_OUTCOME_ABORTED_BY_OPERATOR,
-                            answer);
-                }));
-    }
-
-    private void abort(String name, long number, TransactionOutcome cause, Consumer<Result<TransactionalId>> answer) {
+    /** Aborts a transaction without its producer. A repeat gets the same answer. */
+    void abort(String name, long number, TransactionOutcome cause, Consumer<Result<TransactionalId>> answer) {
         TransactionCommand.Builder decide = command(name).setFreshId(freshId());
         decide.getDecideBuilder().setOutcome(cause).setNumber(number);
         log.submit(decide.build(), answer);

@@ -130,6 +130,9 @@ final class TransactionRules {
         TransactionCommand.Decide decide = command.getDecide();
         boolean isMeant = id.hasOpen() && id.getOpen().getNumber() == decide.getNumber();
         if (!decide.hasProducer()) {
+            if (id.getLast().getNumber() == decide.getNumber() && id.getLast().getOutcome() == decide.getOutcome()) {
+                return new Result.Ok<>(id);
+            }
             return isMeant
                     ? new Result.Ok<>(
                             raise(close(id, decide.getOutcome()), command).build())

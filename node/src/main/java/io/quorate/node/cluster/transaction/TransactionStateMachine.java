@@ -63,6 +63,11 @@ final class TransactionStateMachine implements StateMachine {
         return Collections.unmodifiableCollection(ids.values());
     }
 
+    /** Like {@link #all}, for the names after this one. */
+    Collection<TransactionalId> after(String name) {
+        return Collections.unmodifiableCollection(ids.tailMap(name, false).values());
+    }
+
     /** Each command replaces one range of names, so the state is whole even if the leader fails between two. */
     List<TransactionCommand> restatement() {
         List<TransactionCommand> commands = new ArrayList<>();

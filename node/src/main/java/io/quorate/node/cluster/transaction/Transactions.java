@@ -48,6 +48,8 @@ import java.util.stream.IntStream;
 public final class Transactions implements TransactionApi {
     /** About the memory that a partition takes in a request that waits. */
     private static final int PARTICIPANT_BYTES = 128;
+    /** A list may have all names of the cluster. This lets three be made at once, and leaves room for producers. */
+    private static final int LIST_BYTES = 9 << 19;
 
     private final NodeId self;
     private final String address;
@@ -246,71 +248,101 @@ public final class Transactions implements TransactionApi {
 
     // ---- requests of operators
 
+    /** The abort names a number, because a repeat after a lost answer must not hit the producer's next transaction. */
     @Override
     public void forceAbort(String name, long producerId, Consumer<Result<TransactionDescription>> answer) {
-        askAbout(CoordinatorQuestions.about(name).setAbort(producerId), answer);
+        askAbout(CoordinatorQuestions.about(name).setDescribe(true), found -> found.orRefuse(answer, id -> {
+            if (id.hasOpen() && (producerId == 0 || id.getOpen().getProducer().getId() == producerId)) {
+                askAbout(
+                        CoordinatorQuestions.about(name).setAbort(id.getOpen().getNumber()),
+                        aborted -> answer.accept(aborted.map(after -> describe(after.toBuilder().clearOpen().build()))
+                                .mapRefusal(Transactions::ofUnansweredAbort)));
+            } else {
+                runtime.attempts().tell(answer, new Result.Refused<>(TransactionRefusals.notOpen(name)));
+            }
+        }));
+    }
+
+    private static Refusal ofUnansweredAbort(Refusal refusal) {
+        return refusal.retryMayHelp(true)
+                ? Refusal.of(
+                        Refusal.Reason.LEADERSHIP_LOST,
+                        "the transaction may or may not have been aborted; 'quorate transaction describe' tells: "
+                                + refusal.message())
+                : refusal;
     }
 
     @Override
     public void describe(String name, Consumer<Result<TransactionDescription>> answer) {
-        askAbout(CoordinatorQuestions.about(name).setDescribe(true), answer);
+        askAbout(CoordinatorQuestions.about(name).setDescribe(true), found -> answer.accept(found.map(this::describe)));
     }
 
-    private void askAbout(CoordinatorQuestion.Builder question, Consumer<Result<TransactionDescription>> answer) {
+    private void askAbout(CoordinatorQuestion.Builder question, Consumer<Result<TransactionalId>> answer) {
         TransactionRefusals.checkName(question.getName())
                 .ifPresentOrElse(
                         refusal -> runtime.attempts().tell(answer, new Result.Refused<>(refusal)),
                         () -> coordinators.ask(
                                 question,
                                 new Result.Refused<>(TransactionRefusals.unknown(question.getName())),
-                                result -> answer.accept(result.map(found -> describe(found.getIds(0))))));
+                                result -> answer.accept(result.map(found -> found.getIds(0)))));
     }
 
     @Override
     public void list(boolean onlyUnfinished, Consumer<Result<List<TransactionDescription>>> answer) {
-        gather((partition, done) -> coordinators.ask(partition, listOf(partition, onlyUnfinished), done), answer);
+        gather(
+                onlyUnfinished,
+                (question, done) -> coordinators.ask(question.getList().getPartition(), question, done),
+                answer);
     }
 
     @Override
     public void listHere(Consumer<Result<List<TransactionDescription>>> answer) {
         gather(
-                (partition, done) -> coordinators.answer(
-                        listOf(partition, false),
+                false,
+                (question, done) -> coordinators.answer(
+                        question,
                         found -> done.accept(
-                                found.isRefusedAs(Refusal.Reason.NOT_LEADER)
+                                found.isRefusedAs(Refusal.Reason.NOT_LEADER) && question.getName().isEmpty()
                                         ? new Result.Ok<>(CoordinatorAnswer.getDefaultInstance())
                                         : found)),
                 answer);
     }
 
-    private static CoordinatorQuestion listOf(int partition, boolean onlyUnfinished) {
-        CoordinatorQuestion.Builder question = CoordinatorQuestion.newBuilder();
-        question.getListBuilder().setPartition(partition).setOnlyUnfinished(onlyUnfinished);
-        return question.build();
+    private interface Pages {
+        void ask(CoordinatorQuestion question, Consumer<Result<CoordinatorAnswer>> answer);
     }
 
-    private void gather(
-            BiConsumer<Integer, Consumer<Result<CoordinatorAnswer>>> list,
-            Consumer<Result<List<TransactionDescription>>> answer) {
-        serve(
-                Optional.empty(),
-                // A list may have the size of a whole coordinator.
-                coordinators.settings().maxNames(),
-                answer,
-                done -> runtime.withPartitions(
-                        done,
-                        partitions -> Gather.all(
-                                IntStream.range(0, partitions).boxed().toList(),
-                                list,
-                                results -> done.accept(Result.all(results).map(this::describeAll)))));
+    private void gather(boolean onlyUnfinished, Pages pages, Consumer<Result<List<TransactionDescription>>> answer) {
+        runtime.attempts()
+                .run(
+                        LIST_BYTES,
+                        done -> runtime.withPartitions(done, partitions -> {
+                            List<TransactionDescription> all = new ArrayList<>();
+                            Gather.<Integer, Result<Boolean>>all(
+                                    IntStream.range(0, partitions).boxed().toList(),
+                                    (partition, listed) -> {
+                                        CoordinatorQuestion.Builder first = CoordinatorQuestion.newBuilder();
+                                        first.getListBuilder().setPartition(partition).setOnlyUnfinished(onlyUnfinished);
+                                        addPages(first.build(), pages, all, listed);
+                                    },
+                                    results -> done.accept(Result.all(results).map(whole -> all.stream()
+                                            .sorted(Comparator.comparing(TransactionDescription::name))
+                                            .toList())));
+                        }),
+                        answer);
     }
 
-    private List<TransactionDescription> describeAll(List<CoordinatorAnswer> lists) {
-        return lists.stream()
-                .flatMap(found -> found.getIdsList().stream())
-                .sorted(Comparator.comparing(TransactionalId::getName))
-                .map(this::describe)
-                .toList();
+    private void addPages(
+            CoordinatorQuestion question, Pages pages, List<TransactionDescription> all, Consumer<Result<Boolean>> answer) {
+        pages.ask(question, result -> result.orRefuse(answer, page -> {
+            page.getIdsList().forEach(id -> all.add(describe(id)));
+            if (page.getMore()) {
+                String last = page.getIds(page.getIdsCount() - 1).getName();
+                addPages(question.toBuilder().setName(last).build(), pages, all, answer);
+            } else {
+                answer.accept(new Result.Ok<>(true));
+            }
+        }));
     }
 
     private TransactionDescription describe(TransactionalId id) {

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import java.util.LinkedHashSet;
+import java.util.Set;
+
 import io.quorate.node.api.ActiveProducer;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.OpenTransaction;
@@ -55,6 +58,9 @@ final class PartitionTransactions {
 
     // The rest lasts for one term.
     private final Map<Long, Proposed> proposed = new LinkedHashMap<>();
+    /** The producers whose open transaction has its coordinator's word. A repair may have lost the end of another. */
+    private final Set<Long> confirmed = new LinkedHashSet<>();
+
     private @Nullable Participant participant;
     private boolean isRestated;
     private boolean isPaging;
@@ -148,7 +154,9 @@ final class PartitionTransactions {
             }
             BatchHeader header = BatchHeader.read(batch.array(), batch.arrayOffset());
             OpenTransaction open = openOf(header.producerId());
-            if (open != null && open.producer().epoch() >= header.producerEpoch()) {
+            if (open != null
+                    && open.producer().epoch() >= header.producerEpoch()
+                    && confirmed.contains(header.producerId())) {
                 return Optional.empty();
             }
             try {
@@ -192,7 +200,8 @@ final class PartitionTransactions {
     private Optional<Refusal> begin(Marker.Begin begin) {
         OpenTransaction present = openOf(begin.producer().id());
         if (present != null && present.number() >= begin.number()) {
-            // Another session has asked at the same time.
+            // An earlier leader has begun it, or another session.
+            confirmed.add(begin.producer().id());
             return Optional.empty();
         }
         int maxOpen = coordinators.settings().maxOpen();
@@ -202,11 +211,15 @@ final class PartitionTransactions {
         }
         long firstOffset = replica.core().nextOffset();
         long nowMillis = replica.context().time().millis();
-        return propose(
+        Optional<Refusal> refusal = propose(
                 begin,
                 begin.producer().id(),
                 new OpenTransaction(begin.name(), begin.producer(), begin.number(), firstOffset, nowMillis),
                 applied -> {});
+        if (refusal.isEmpty()) {
+            confirmed.add(begin.producer().id());
+        }
+        return refusal;
     }
 
     private int countOpen() {
@@ -243,6 +256,9 @@ final class PartitionTransactions {
                 }));
         if (refusal.isEmpty()) {
             proposed.put(producerId, last);
+            if (after == null) {
+                confirmed.remove(producerId);
+            }
         }
         return refusal;
     }
@@ -282,6 +298,7 @@ final class PartitionTransactions {
         Participant stopped = participant;
         participant = null;
         proposed.clear();
+        confirmed.clear();
         isRestated = false;
         if (stopped != null) {
             stopped.stop();
