@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
-import io.quorate.node.protocol.rpc.SocketMemory;
-
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -19,6 +17,7 @@ import io.quorate.node.protocol.http.exchange.HttpLimits;
 import io.quorate.node.protocol.http.exchange.HttpOptions;
 import io.quorate.node.protocol.http.exchange.HttpTls;
 import io.quorate.node.protocol.port.RefusedHandshake;
+import io.quorate.node.protocol.rpc.SocketMemory;
 import io.quorate.node.protocol.rpc.access.TrustedOrigin;
 import io.quorate.node.server.metrics.MetricsText;
 import io.quorate.node.server.metrics.NodeMetrics;

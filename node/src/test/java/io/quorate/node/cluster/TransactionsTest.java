@@ -1,13 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
-import io.quorate.node.api.ClusterView;
-import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
-import io.quorate.node.seam.PeerMessage;
-import io.quorate.node.api.Result;
-import java.util.stream.Stream;
-import io.quorate.node.api.TransactionApi;
-
 import static io.quorate.node.cluster.TransactionalWriter.committed;
 import static io.quorate.node.cluster.TransactionalWriter.textsOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -16,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.LatestValue;
 import io.quorate.node.api.ProducerEpoch;
@@ -23,7 +17,9 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TransactionApi;
 import io.quorate.node.api.TransactionApi.Connection;
 import io.quorate.node.api.TransactionDescription;
 import io.quorate.node.api.TransactionDescription.State;
@@ -31,12 +27,15 @@ import io.quorate.node.api.TransactionSettings;
 import io.quorate.node.cluster.VirtualCluster.Answer;
 import io.quorate.node.cluster.VirtualCluster.Append;
 import io.quorate.node.cluster.VirtualCluster.Collected;
+import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
+import io.quorate.node.seam.PeerMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -221,8 +220,10 @@ class TransactionsTest {
     @DisplayName("goes on at a new leader only with its coordinator's word, because a repair may have lost its end")
     void inherited() {
         writer.write(left, "a=1");
-        List<Long> coordinators = VirtualCluster.valueOf(cluster.node(1).api().topic(TransactionApi.TOPIC))
-                .partitions().stream().map(ClusterView.PartitionView::groupId).toList();
+        List<Long> coordinators =
+                VirtualCluster.valueOf(cluster.node(1).api().topic(TransactionApi.TOPIC)).partitions().stream()
+                        .map(ClusterView.PartitionView::groupId)
+                        .toList();
         cluster.network()
                 .drop((to, message) ->
                         message instanceof PeerMessage.ForGroup forGroup && coordinators.contains(forGroup.groupId()));
@@ -246,10 +247,14 @@ class TransactionsTest {
                 .drop((to, message) -> lost.isEmpty()
                         && message instanceof PeerMessage.Answer answer
                         && answer.body().size() > 2
-                        && answer.body().asReadOnlyBuffer().getShort(answer.body().size() - 2) == 0x3004
+                        && answer.body()
+                                        .asReadOnlyBuffer()
+                                        .getShort(answer.body().size() - 2)
+                                == 0x3004
                         && lost.add(message));
         Answer<TransactionDescription> answer = new Answer<>();
-        VirtualCluster.valueOf(cluster.node(coordinator.id().value() % 3 + 1).api().transactions())
+        VirtualCluster.valueOf(
+                        cluster.node(coordinator.id().value() % 3 + 1).api().transactions())
                 .forceAbort(writer.name, 0, answer::take);
         cluster.await("the lost answer", () -> !lost.isEmpty());
 
@@ -265,7 +270,8 @@ class TransactionsTest {
         cluster.awaitLastingLeaders();
         List<String> names = IntStream.iterate(0, number -> number + 1)
                 .mapToObj(number -> "%06d".formatted(number) + "x".repeat(TransactionApi.MAX_NAME_BYTES - 6))
-                .filter(name -> CoordinatorRuntime.partitionOf(name, 8) == CoordinatorRuntime.partitionOf(writer.name, 8))
+                .filter(name ->
+                        CoordinatorRuntime.partitionOf(name, 8) == CoordinatorRuntime.partitionOf(writer.name, 8))
                 .limit(8_000)
                 .toList();
         TransactionApi api = VirtualCluster.valueOf(writer.coordinator().api().transactions());
@@ -275,7 +281,8 @@ class TransactionsTest {
             cluster.await("the names", () -> answers.size() == 200);
         }
 
-        List<TransactionDescription> all = writer.<List<TransactionDescription>>ask((any, answer) -> any.list(false, answer))
+        List<TransactionDescription> all = writer.<List<TransactionDescription>>ask(
+                        (any, answer) -> any.list(false, answer))
                 .value();
 
         assertEquals(

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.transaction;
 
-import io.quorate.internal.v1.CoordinatorAnswer;
-import java.util.Iterator;
-
 import static io.quorate.internal.v1.TransactionOutcome.TRANSACTION_OUTCOME_TIMED_OUT;
 
+import io.quorate.internal.v1.CoordinatorAnswer;
 import io.quorate.internal.v1.CoordinatorQuestion;
 import io.quorate.internal.v1.StoredProducer;
 import io.quorate.internal.v1.TransactionCommand;
@@ -21,6 +19,7 @@ import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -39,7 +39,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -251,16 +250,21 @@ public final class Transactions implements TransactionApi {
     /** The abort names a number, because a repeat after a lost answer must not hit the producer's next transaction. */
     @Override
     public void forceAbort(String name, long producerId, Consumer<Result<TransactionDescription>> answer) {
-        askAbout(CoordinatorQuestions.about(name).setDescribe(true), found -> found.orRefuse(answer, id -> {
-            if (id.hasOpen() && (producerId == 0 || id.getOpen().getProducer().getId() == producerId)) {
-                askAbout(
-                        CoordinatorQuestions.about(name).setAbort(id.getOpen().getNumber()),
-                        aborted -> answer.accept(aborted.map(after -> describe(after.toBuilder().clearOpen().build()))
-                                .mapRefusal(Transactions::ofUnansweredAbort)));
-            } else {
-                runtime.attempts().tell(answer, new Result.Refused<>(TransactionRefusals.notOpen(name)));
-            }
-        }));
+        askAbout(
+                CoordinatorQuestions.about(name).setDescribe(true),
+                found -> found.orRefuse(answer, id -> {
+                    if (id.hasOpen()
+                            && (producerId == 0 || id.getOpen().getProducer().getId() == producerId)) {
+                        askAbout(
+                                CoordinatorQuestions.about(name)
+                                        .setAbort(id.getOpen().getNumber()),
+                                aborted -> answer.accept(aborted.map(after -> describe(
+                                                after.toBuilder().clearOpen().build()))
+                                        .mapRefusal(Transactions::ofUnansweredAbort)));
+                    } else {
+                        runtime.attempts().tell(answer, new Result.Refused<>(TransactionRefusals.notOpen(name)));
+                    }
+                }));
     }
 
     private static Refusal ofUnansweredAbort(Refusal refusal) {
@@ -302,7 +306,8 @@ public final class Transactions implements TransactionApi {
                 (question, done) -> coordinators.answer(
                         question,
                         found -> done.accept(
-                                found.isRefusedAs(Refusal.Reason.NOT_LEADER) && question.getName().isEmpty()
+                                found.isRefusedAs(Refusal.Reason.NOT_LEADER)
+                                                && question.getName().isEmpty()
                                         ? new Result.Ok<>(CoordinatorAnswer.getDefaultInstance())
                                         : found)),
                 answer);
@@ -322,7 +327,9 @@ public final class Transactions implements TransactionApi {
                                     IntStream.range(0, partitions).boxed().toList(),
                                     (partition, listed) -> {
                                         CoordinatorQuestion.Builder first = CoordinatorQuestion.newBuilder();
-                                        first.getListBuilder().setPartition(partition).setOnlyUnfinished(onlyUnfinished);
+                                        first.getListBuilder()
+                                                .setPartition(partition)
+                                                .setOnlyUnfinished(onlyUnfinished);
                                         addPages(first.build(), pages, all, listed);
                                     },
                                     results -> done.accept(Result.all(results).map(whole -> all.stream()
@@ -333,16 +340,21 @@ public final class Transactions implements TransactionApi {
     }
 
     private void addPages(
-            CoordinatorQuestion question, Pages pages, List<TransactionDescription> all, Consumer<Result<Boolean>> answer) {
-        pages.ask(question, result -> result.orRefuse(answer, page -> {
-            page.getIdsList().forEach(id -> all.add(describe(id)));
-            if (page.getMore()) {
-                String last = page.getIds(page.getIdsCount() - 1).getName();
-                addPages(question.toBuilder().setName(last).build(), pages, all, answer);
-            } else {
-                answer.accept(new Result.Ok<>(true));
-            }
-        }));
+            CoordinatorQuestion question,
+            Pages pages,
+            List<TransactionDescription> all,
+            Consumer<Result<Boolean>> answer) {
+        pages.ask(
+                question,
+                result -> result.orRefuse(answer, page -> {
+                    page.getIdsList().forEach(id -> all.add(describe(id)));
+                    if (page.getMore()) {
+                        String last = page.getIds(page.getIdsCount() - 1).getName();
+                        addPages(question.toBuilder().setName(last).build(), pages, all, answer);
+                    } else {
+                        answer.accept(new Result.Ok<>(true));
+                    }
+                }));
     }
 
     private TransactionDescription describe(TransactionalId id) {

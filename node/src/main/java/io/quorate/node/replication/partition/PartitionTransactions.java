@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import java.util.LinkedHashSet;
-import java.util.Set;
-
 import io.quorate.node.api.ActiveProducer;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.OpenTransaction;
@@ -24,9 +21,11 @@ import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
