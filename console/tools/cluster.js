@@ -11,7 +11,7 @@ import {createInterface} from 'node:readline';
 import {text} from 'node:stream/consumers';
 import {fileURLToPath} from 'node:url';
 
-const QUORATE = fileURLToPath(new URL('../../bin/quorate', import.meta.url));
+export const QUORATE = fileURLToPath(new URL('../../bin/quorate', import.meta.url));
 
 /** Starts a cluster. The caller must `stop` it. */
 export async function startCluster(options) {

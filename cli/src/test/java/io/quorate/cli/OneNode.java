@@ -4,7 +4,11 @@ package io.quorate.cli;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.base.LoopbackPorts;
+import io.quorate.cli.base.Pause;
+import io.quorate.cli.cluster.ClusterProbe;
+import io.quorate.client.ClientConfig;
 import io.quorate.node.config.NodeConfigLoader;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.server.QuorateServer;
 import io.quorate.node.server.ServerOptions;
 import java.nio.file.Path;
@@ -25,6 +29,16 @@ final class OneNode {
 
     static QuorateServer start(Path directory, Map<String, String> environment) throws InterruptedException {
         return start(directory, environment, LoopbackPorts.check(List.of(0, 0)));
+    }
+
+    /** A node is ready a moment before its features are on. */
+    static void awaitFeature(ClientConfig config, Feature feature) {
+        try (ClusterProbe probe = new ClusterProbe(config)) {
+            while (probe.ask(config.bootstrap(), Duration.ofMinutes(2)).values().stream()
+                    .noneMatch(view -> view.getFeatureLevel() >= feature.level())) {
+                Pause.millis(20);
+            }
+        }
     }
 
     /** Each call starts the node again, with the same data and ports. */

@@ -6,7 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.cli.cluster.ClusterProbe;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.LogRecord;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.transaction.TransactionalProducer;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.server.QuorateServer;
+import io.quorate.v1.Group;
+import io.quorate.v1.OldestTransaction;
+import io.quorate.v1.PartitionSummary;
 import io.quorate.wire.tls.CertificateAuthority;
 import io.quorate.wire.tls.CertifiedKey;
 import java.io.IOException;
@@ -17,6 +26,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -214,6 +224,49 @@ class SecurityVerbsTest {
         } finally {
             ok("user remove dave");
         }
+    }
+
+    @Test
+    @DisplayName("a partition names its open transaction only to a user who may describe that")
+    void transactionNames() throws Exception {
+        newUser("olga");
+        ok("topic create held --partitions 1");
+        ok("acl add olga --allow describe --cluster --topic held");
+        OneNode.awaitFeature(configOf("admin"), Feature.TRANSACTIONS);
+
+        try (QuorateClient client = QuorateClient.connect(configOf("admin"));
+                TransactionalProducer producer = client.transactionalProducer("teller");
+                ClusterProbe olga = new ClusterProbe(configOf("olga"))) {
+            producer.transact(transaction -> {
+                transaction.send("held", LogRecord.of(new byte[1])).join();
+                assertEquals(List.of("", ""), namesSeenBy(olga));
+                ok("acl add olga --allow describe --transaction teller");
+                assertEquals(List.of("teller", "teller"), namesSeenBy(olga));
+            });
+        }
+    }
+
+    /** In the summary of held/0, and in the node's view. */
+    private static List<String> namesSeenBy(ClusterProbe probe) {
+        List<String> node = List.of(server.clientAddress());
+        Duration patience = Duration.ofMinutes(1);
+        return Stream.concat(
+                        probe.summaries(node, "held", patience).values().stream()
+                                .filter(PartitionSummary::hasOldestTransaction)
+                                .map(PartitionSummary::getOldestTransaction),
+                        probe.answers(node, patience).get(1).getLocalGroupsList().stream()
+                                .filter(Group::hasOldestTransaction)
+                                .map(Group::getOldestTransaction))
+                .map(OldestTransaction::getTransactionalId)
+                .toList();
+    }
+
+    private static ClientConfig configOf(String user) {
+        return ClientConfig.of(server.clientAddress())
+                .withSecurityFrom(Map.of(
+                        "QUORATE_CA_FILE", directory + "/certs/ca.crt",
+                        "QUORATE_USER", user,
+                        "QUORATE_PASSWORD_FILE", directory + "/" + user));
     }
 
     @Test

@@ -2,11 +2,11 @@
 package io.quorate.cli.bench;
 
 import io.quorate.cli.base.Sizes;
-import io.quorate.cli.data.PartitionTarget;
 import io.quorate.client.Compression;
 import io.quorate.client.ProducerConfig;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -31,10 +31,10 @@ final class BatchOptions {
             description = "none, lz4, zstd, snappy or gzip. Default: none. Use it with --lines: noise does not shrink.")
     private Compression compression = Compression.NONE;
 
-    ProducerConfig producerConfig(PartitionTarget where) {
+    ProducerConfig producerConfig(OptionalInt partition) {
         ProducerConfig defaults = ProducerConfig.DEFAULT;
         return new ProducerConfig(
-                        where.partition(),
+                        partition,
                         linger == null ? defaults.linger() : linger,
                         batchBytes == null ? defaults.batchBytes() : batchBytes,
                         defaults.maxBufferedBytes(),

@@ -79,6 +79,10 @@ final class BenchRecord {
         return noise;
     }
 
+    long runId() {
+        return runId;
+    }
+
     /** The mean size of a record, rounded. */
     int meanBytes() {
         return MIN_BYTES + (int) Math.round((double) bodies.length / (starts.length - 1));

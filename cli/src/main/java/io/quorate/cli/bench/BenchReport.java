@@ -2,6 +2,8 @@
 package io.quorate.cli.bench;
 
 import io.quorate.cli.base.Durations;
+import io.quorate.cli.bench.TransactionChecker.Anomaly;
+import io.quorate.cli.bench.TransactionChecker.Outcome;
 import io.quorate.cli.output.Json;
 import io.quorate.client.measure.ProcessorTimes;
 import io.quorate.client.measure.ProcessorTimes.ThreadTime;
@@ -11,6 +13,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -22,6 +27,7 @@ import org.HdrHistogram.Histogram;
  * @param failures          failed records by reason and outcome
  * @param delivery          empty without readers
  * @param machine           the nodes and their disk while measuring, as far as known
+ * @param transactions      including those of the warm-up; their anomalies count only with a verification
  * @param rawDisk           the measurements of the disk alone, if requested
  */
 record BenchReport(
@@ -38,6 +44,7 @@ record BenchReport(
         Optional<Delivery> delivery,
         MachineWatch.Result machine,
         Optional<Verification.Result> verification,
+        Optional<TransactionChecker.Result> transactions,
         List<DiskBaseline.Result> rawDisk) {
     private static final int LISTED_THREADS = 16;
 
@@ -89,9 +96,29 @@ record BenchReport(
                         ? ""
                         : String.format(
                                 Locale.ROOT, " · overtaken (no fault without --keys) %,d", found.overtaken()))));
+        transactions.ifPresent(found -> {
+            lines.add("outcomes  " + inWords(Outcome.values(), found::count));
+            verification.ifPresent(read -> lines.add("anomalies " + inWords(Anomaly.values(), found::count)));
+        });
         rawDisk.forEach(disk -> lines.add("raw disk  " + disk.line()
                 + String.format(Locale.ROOT, " · the cluster reached %.0f %%", 100 * shareOf(disk))));
         return lines;
+    }
+
+    private static <K extends Enum<K>> String inWords(K[] kinds, ToLongFunction<K> count) {
+        return Stream.of(kinds)
+                .map(kind -> String.format(
+                        Locale.ROOT,
+                        "%s %,d",
+                        kind.name().toLowerCase(Locale.ROOT).replace('_', ' '),
+                        count.applyAsLong(kind)))
+                .collect(Collectors.joining(" · "));
+    }
+
+    boolean isClean() {
+        return verification.isEmpty()
+                || (verification.get().isClean()
+                        && transactions.map(TransactionChecker.Result::isClean).orElse(true));
     }
 
     private List<String> linesOfAppends() {
@@ -174,6 +201,7 @@ record BenchReport(
                         "corrupted", found.corrupted(),
                         "unacknowledged", found.unacknowledged(),
                         "overtaken", found.overtaken())));
+        transactions.ifPresent(found -> object.put("transactions", json(found)));
         List<Object> raw = new ArrayList<>();
         for (DiskBaseline.Result disk : rawDisk) {
             Map<String, Object> one = disk.json();
@@ -183,6 +211,20 @@ record BenchReport(
         if (!raw.isEmpty()) {
             object.put("rawDisk", raw);
         }
+        return object;
+    }
+
+    private Map<String, Object> json(TransactionChecker.Result found) {
+        Map<String, Object> object = Json.object(
+                "committed", found.count(Outcome.COMMITTED),
+                "aborted", found.count(Outcome.ABORTED),
+                "unknown", found.count(Outcome.UNKNOWN));
+        verification.ifPresent(read -> object.putAll(Json.object(
+                "abortedReads", found.count(Anomaly.ABORTED_READ),
+                "lostWrites", found.count(Anomaly.LOST_WRITE),
+                "torn", found.count(Anomaly.TORN),
+                "duplicates", found.count(Anomaly.DUPLICATE),
+                "neverWritten", found.count(Anomaly.NEVER_WRITTEN))));
         return object;
     }
 

@@ -20,6 +20,7 @@ import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.Producer;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.ReadConsistency;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -131,6 +133,12 @@ public final class BenchVerb extends ClientVerb {
     @Mixin
     private final ReaderOptions readers = new ReaderOptions();
 
+    @Mixin
+    private final TransactionOptions transactionOptions = new TransactionOptions();
+
+    /** Empty unless the run writes in transactions. */
+    private Optional<TransactionLoad> transactions = Optional.empty();
+
     @Option(
             names = "--verify",
             description =
@@ -173,6 +181,7 @@ public final class BenchVerb extends ClientVerb {
         PartitionTarget where = partition.applyTo(PartitionTarget.parseWithoutOffset(target));
         Load load = load();
         readers.check();
+        transactions = transactionOptions.load(load, verify, readers.hasAny());
         Bootstrap bootstrap = bootstrap();
         BenchRecord form = form();
         AckBook book = verify ? new AckBook() : null;
@@ -273,9 +282,25 @@ public final class BenchVerb extends ClientVerb {
             Measurement measurement,
             MachineWatch machine)
             throws InterruptedException {
+        if (transactions.isPresent()) {
+            try (Progress progress = new Progress(terminal(), () -> measurement.progress(System.nanoTime()))) {
+                transactions
+                        .get()
+                        .run(
+                                client,
+                                batches.producerConfig(OptionalInt.empty()),
+                                topic.name(),
+                                List.copyOf(partitionsOf(topic, where)),
+                                form,
+                                measurement,
+                                progress,
+                                machine::start);
+                return new Run(Optional.empty(), machine.stop());
+            }
+        }
         try (Readers following = readers.startFollowing(clientConfig(), topic.name(), partitionsOf(topic, where));
                 Progress progress = new Progress(terminal(), () -> measurement.progress(System.nanoTime()));
-                Producer producer = client.producer(where.topic(), batches.producerConfig(where))) {
+                Producer producer = client.producer(where.topic(), batches.producerConfig(where.partition()))) {
             load.run(
                     producer,
                     form,
@@ -341,13 +366,26 @@ public final class BenchVerb extends ClientVerb {
             BenchRecord form,
             AckBook book) {
         Map<Integer, Long> end = tails(client, topic, where);
-        Verification verification = new Verification(form, book, keyed || begin.size() == 1);
+        Verification verification =
+                new Verification(form, book, keyed || begin.size() == 1 || transactions.isPresent());
         begin.forEach((number, from) -> {
-            ReaderConfig config =
-                    new ReaderConfig(Position.offset(from), OptionalLong.of(requireNonNull(end.get(number))), 0, false);
+            long until = requireNonNull(end.get(number));
+            // Another producer's open transaction must not hide plain records.
+            ReaderConfig config = new ReaderConfig(Position.offset(from), OptionalLong.of(until), 0, false)
+                    .with(transactions.isPresent() ? ReadConsistency.LEADER : ReadConsistency.READ_UNCOMMITTED);
             try (Reader reader = client.reader(topic.name(), number, config)) {
                 while (!reader.isFinished()) {
-                    reader.poll(timeout()).forEach(verification::onRecord);
+                    reader.poll(timeout()).forEach(record -> {
+                        verification.onRecord(record);
+                        transactions.ifPresent(load -> load.onRecord(form, record));
+                    });
+                }
+                if (reader.heldBackAt().orElse(until) < until) {
+                    throw CliException.failed(
+                            "TRANSACTION_PENDING",
+                            "the run cannot be verified: another producer has a transaction open in " + topic.name()
+                                    + "/" + number,
+                            "use a topic to which nobody else writes");
                 }
             }
         });
@@ -375,8 +413,11 @@ public final class BenchVerb extends ClientVerb {
                 Locale.ROOT, " · %,d-byte records%s · ", form.meanBytes(), lines == null ? "" : " on average");
         String loop = rate > 0
                 ? String.format(Locale.ROOT, "open loop, %,.0f records/s", rate)
-                : String.format(Locale.ROOT, "closed loop, %,d in flight", inFlight);
-        String shape = spread + size + batches.describe() + loop + " · warm-up " + Durations.format(warmup.toNanos());
+                : "closed loop"
+                        + (transactions.isPresent() ? "" : String.format(Locale.ROOT, ", %,d in flight", inFlight));
+        String shape = spread + size + batches.describe() + loop
+                + transactions.map(load -> ", " + load.describe()).orElse("") + " · warm-up "
+                + Durations.format(warmup.toNanos());
         return new BenchReport(
                 topic.name(),
                 appends() ? shape : "nothing appended",
@@ -391,12 +432,12 @@ public final class BenchVerb extends ClientVerb {
                 run.delivery(),
                 run.machine(),
                 verification,
+                transactions.map(TransactionLoad::result),
                 disk);
     }
 
     private static int judge(BenchReport report, Measurement measurement) {
-        boolean dirty = report.verification().map(found -> !found.isClean()).orElse(false);
-        if (dirty) {
+        if (!report.isClean()) {
             throw CliException.failed(
                     "VERIFICATION_FAILED",
                     "the records that were read differ from those that were acknowledged",

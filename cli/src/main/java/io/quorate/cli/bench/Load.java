@@ -61,13 +61,13 @@ record Load(double rate, int inFlight, long records, long runNanos, long warmupN
                 warm = true;
                 onMeasure.run();
             }
-            if (warm && (records > 0 ? measuredRecords == records : due - measureStart >= runNanos)) {
+            if (warm && isOver(measuredRecords, due - measureStart)) {
                 break;
             }
             measuredRecords += warm ? 1 : 0;
             send(producer, form, measurement, slots, sequence, due);
-            if (measurement.firstError().filter(error -> !error.isTransient()).isPresent()) {
-                break; // every further record would get the same error
+            if (measurement.hasLastingError()) {
+                break;
             }
         }
         producer.flush();
@@ -85,24 +85,35 @@ record Load(double rate, int inFlight, long records, long runNanos, long warmupN
             slots.release();
         };
         try {
-            byte[] value = form.encode(sequence);
-            producer.send(
-                    keyed
-                            ? LogRecord.of(Long.toString(sequence).getBytes(StandardCharsets.US_ASCII), value)
-                            : LogRecord.of(value),
-                    callback);
+            producer.send(record(form, sequence), callback);
         } catch (QuorateException refused) {
             callback.onCompletion(null, refused);
         }
     }
 
+    boolean isOver(long measuredRecords, long nanosSinceWarmUp) {
+        return records > 0 ? measuredRecords >= records : nanosSinceWarmUp >= runNanos;
+    }
+
+    LogRecord record(BenchRecord form, long sequence) {
+        byte[] value = form.encode(sequence);
+        return keyed
+                ? LogRecord.of(Long.toString(sequence).getBytes(StandardCharsets.US_ASCII), value)
+                : LogRecord.of(value);
+    }
+
     /** Waits until the record may be sent, and returns the time at which it was due. */
     private long awaitTurn(long sequence, long start, Semaphore slots, Progress progress) throws InterruptedException {
+        while (rate <= 0 && !slots.tryAcquire(PROGRESS_NANOS, TimeUnit.NANOSECONDS)) {
+            progress.tick();
+        }
+        return awaitDue(sequence, start, progress);
+    }
+
+    /** Waits until the record is due, and returns that time. In the closed loop it is due now. */
+    long awaitDue(long sequence, long start, Progress progress) {
         progress.tick();
         if (rate <= 0) {
-            while (!slots.tryAcquire(PROGRESS_NANOS, TimeUnit.NANOSECONDS)) {
-                progress.tick();
-            }
             return System.nanoTime();
         }
         long due = start + (long) (sequence * 1e9 / rate);

@@ -83,6 +83,11 @@ final class Measurement {
         return Optional.ofNullable(firstError);
     }
 
+    /** Whether every further record would get the first error too. */
+    synchronized boolean hasLastingError() {
+        return firstError != null && !firstError.isTransient();
+    }
+
     /** Failed records by reason and outcome. */
     synchronized Map<String, Long> failures() {
         return new TreeMap<>(failures);

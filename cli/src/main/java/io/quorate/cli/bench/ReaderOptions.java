@@ -50,6 +50,10 @@ final class ReaderOptions {
         }
     }
 
+    boolean hasAny() {
+        return count > 0;
+    }
+
     boolean isFromStart() {
         return fromStart;
     }
