@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.flow;
 
+import io.quorate.client.consumer.Progress;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
@@ -356,7 +357,20 @@ final class RecordSubscription implements Flow.Subscription {
             return;
         }
         committedNanos = now;
+        member.progress().forEach(this::passEnd);
         commit = commitAsync(member, member.assignment());
+    }
+
+    /** Aborted records at the end of a log get no acknowledgement. The commit passes them, so that the lag becomes 0. */
+    private void passEnd(TopicPartition partition, Progress progress) {
+        long position = progress.position().orElse(0);
+        synchronized (lock) {
+            boolean areEmitted = polled.isEmpty() || !polled.element().partition().equals(partition);
+            if (areEmitted && position > 0 && progress.lag().orElse(1) == 0) {
+                emitted.computeIfAbsent(partition, first -> new Unacknowledged())
+                        .passTo(new Checkpoint(partition, 0, position));
+            }
+        }
     }
 
     private CompletableFuture<?> commitAsync(GroupConsumer member, Set<TopicPartition> partitions) {

@@ -37,6 +37,13 @@ final class Unacknowledged {
         }
     }
 
+    /** Notes that no further record lies before this place. It counts only if all records are acknowledged. */
+    void passTo(Checkpoint end) {
+        if (entries.isEmpty() && end.nextOffset() > processed.map(Checkpoint::nextOffset).orElse(0L)) {
+            processed = Optional.of(end);
+        }
+    }
+
     int size() {
         return entries.size();
     }

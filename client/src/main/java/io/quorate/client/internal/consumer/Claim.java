@@ -24,6 +24,9 @@ public final class Claim {
     /** The text of a commit within the swept part of a compacted partition. */
     private static final Pattern SWEPT = Pattern.compile("swept_offset=(\\d{1,18})");
 
+    /** The text of a commit behind aborted records. */
+    private static final Pattern ABORTED = Pattern.compile("aborted_from=(\\d{1,18})");
+
     /** The states follow each other in this order. */
     public enum State {
         OWNED,
@@ -56,6 +59,11 @@ public final class Claim {
     private long inheritedSweptOffset;
 
     private final long inheritedOffset;
+
+    /** The aborted records that this consumer or an earlier owner has last passed at the end of the log. */
+    private long abortedFrom = NONE;
+
+    private long abortedUntil = NONE;
 
     /** Whether a commit was sent after the last one that was answered. */
     private boolean inDoubt;
@@ -187,16 +195,29 @@ public final class Claim {
 
     /**
      * The text for a commit of this offset. Without it, the next owner of a partition that is read for the first time
-     * would be told that it has missed deletions.
+     * would be told that it has missed deletions. Or it would take aborted records for ones that its store has lost.
      */
     public synchronized String commitText(long offset) {
-        return sweptOffset.orElse(0) > offset ? "swept_offset=" + sweptOffset.getAsLong() : "";
+        if (sweptOffset.orElse(0) > offset) {
+            return "swept_offset=" + sweptOffset.getAsLong();
+        }
+        return offset == abortedUntil ? "aborted_from=" + abortedFrom : "";
+    }
+
+    /** This offset, or the first of the aborted records that come right before it. */
+    synchronized long withoutAborted(long offset) {
+        return offset == abortedUntil ? abortedFrom : offset;
     }
 
     /** Takes the {@link #commitText} of the commit at which this claim begins. */
     public synchronized void inherit(String commitText) {
         Matcher swept = SWEPT.matcher(commitText);
         inheritedSweptOffset = swept.matches() ? Long.parseLong(swept.group(1)) : 0;
+        Matcher aborted = ABORTED.matcher(commitText);
+        if (aborted.matches()) {
+            abortedFrom = Math.min(inheritedOffset, Long.parseLong(aborted.group(1)));
+            abortedUntil = inheritedOffset;
+        }
     }
 
     /** The offset to send for a commit of this one: an old commit that is repeated must not undo a newer one. */
@@ -243,9 +264,13 @@ public final class Claim {
      * Moves over offsets without a record if they reach the end of the log, so that the lag becomes 0. Other holes are
      * passed with the next record: a commit that is ahead of the application's checkpoint looks like a restored store.
      */
-    synchronized boolean passFinalHole(long nextOffset) {
+    synchronized boolean passFinalHole(long nextOffset, boolean isAborted) {
         boolean passes = nextOffset > delivered
                 && nextOffset >= freshness.highWatermark().orElse(Long.MAX_VALUE);
+        if (passes && isAborted) {
+            abortedFrom = withoutAborted(delivered);
+            abortedUntil = nextOffset;
+        }
         if (passes) {
             moveTo(nextOffset);
         }

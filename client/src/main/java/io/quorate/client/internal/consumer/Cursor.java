@@ -83,7 +83,7 @@ final class Cursor {
 
     void beginAtCommit(long offset, long lastGeneration) {
         moveTo(Position.offset(offset), lastGeneration, claim.sweptOffsetToResume(offset));
-        origin = new Origin(offset, false);
+        origin = new Origin(claim.withoutAborted(offset), false);
         commitGeneration = OptionalLong.of(lastGeneration);
     }
 
@@ -258,7 +258,7 @@ final class Cursor {
             feed.pass();
         } else if (obstacle instanceof Obstacle.Failed failed) {
             onFailure(feed, failed.error());
-        } else if (idle && decoded.isEmpty() && doubt.isEmpty() && claim.passFinalHole(feed.position())) {
+        } else if (idle && decoded.isEmpty() && doubt.isEmpty() && claim.passFinalHole(feed.position(), feed.holeGeneration() > 0)) {
             claim.generations().extendTo(feed.position(), feed.holeGeneration());
         }
     }
