@@ -382,7 +382,7 @@ class RestoredHistoryTest {
         return new Ran(Main.run(new CliContext(terminal, environment, directory), arguments), errors.toString(UTF_8));
     }
 
-    private static void copy(Path from, Path to) throws IOException {
+    static void copy(Path from, Path to) throws IOException {
         try (Stream<Path> files = Files.walk(from)) {
             for (Path file : files.toList()) {
                 Files.copy(file, to.resolve(from.relativize(file).toString()));

@@ -101,6 +101,8 @@ public final class FakeNode {
     public boolean losesAnswers;
     /** The high-water mark of this node, if it lags behind. Reads that follow then get no new records. */
     public long laggingTail = -1;
+    /** Where an open transaction ends the log for a committed GetTail, if this node knows of one. */
+    public long stableOffset = -1;
     /** False: like older releases, it refuses the consistencies that come with a session token. */
     public boolean knowsSessions = true;
     /** False: it ignores how fresh a description is to be, as an older release does. */
@@ -394,10 +396,13 @@ public final class FakeNode {
                     responses.onError(refusal.get());
                     return;
                 }
+                GetTailResponse.Builder tail = GetTailResponse.newBuilder();
+                if (request.getCommitted() && stableOffset >= 0) {
+                    tail.setStableOffset(stableOffset);
+                }
                 answer(
                         responses,
-                        GetTailResponse.newBuilder()
-                                .setLowWatermark(log.lowWatermark)
+                        tail.setLowWatermark(log.lowWatermark)
                                 .setHighWatermark(tailOf(log))
                                 .setGeneration(log.generation)
                                 .setLeaderId(log.leaderId)

@@ -109,6 +109,17 @@ class ReplicaWatchTest {
     }
 
     @Test
+    @DisplayName("leaves a replica that has all records, but lacks the end of their transaction")
+    void lacksOutcome() throws Exception {
+        nodes.node(3).stableOffset = 1;
+        append();
+
+        watch();
+
+        left.get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
     @DisplayName("leaves a replica that does not answer")
     void hangs() throws Exception {
         nodes.node(3).mute = true;
