@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.live;
 
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.IOException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -45,12 +42,15 @@ import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -116,10 +116,14 @@ class CommittedReadsTest {
             nodes.client().admin().createTopic(topic, 1, nodes.nodes().size(), options);
             kafka = new KafkaProducer<>(
                     Map.of(
-                            "bootstrap.servers", nodes.kafkaAddress(),
-                            "transactional.id", topic,
-                            "transaction.timeout.ms", 3_600_000,
-                            "retry.backoff.ms", 10),
+                            "bootstrap.servers",
+                            nodes.kafkaAddress(),
+                            "transactional.id",
+                            topic,
+                            "transaction.timeout.ms",
+                            3_600_000,
+                            "retry.backoff.ms",
+                            10),
                     new StringSerializer(),
                     new StringSerializer());
             kafka.initTransactions();
@@ -127,7 +131,15 @@ class CommittedReadsTest {
 
         static Writer ofUsualLog(String topic) {
             Writer writer = new Writer(cluster, topic, TopicOptions.NONE);
-            return writer.plain("a").open("xx").end(false).open("bc").end(true).open("xx").end(false).open("d").plain("e");
+            return writer.plain("a")
+                    .open("xx")
+                    .end(false)
+                    .open("bc")
+                    .end(true)
+                    .open("xx")
+                    .end(false)
+                    .open("d")
+                    .plain("e");
         }
 
         Writer plain(String letter) {
@@ -182,7 +194,9 @@ class CommittedReadsTest {
     @DisplayName("a reader passes aborted records, and ends before the open ones, at the level")
     void reader(ReadConsistency level) {
         ReaderConfig config = ReaderConfig.fromStart().with(level);
-        config = level.needsLeader() ? config : config.preferring(followerOf(OPEN).id());
+        config = level.needsLeader()
+                ? config
+                : config.preferring(followerOf(OPEN).id());
 
         try (Reader reader = client.reader(OPEN, 0, config)) {
             assertEquals("abc", toEnd(reader));
@@ -221,14 +235,16 @@ class CommittedReadsTest {
     @Test
     @DisplayName("the latest offset and that of a later time are the stable one, also for a group")
     void latest() {
-        for (Position end : List.of(Position.latest(), Position.since(Instant.now().plus(Duration.ofDays(1))))) {
+        for (Position end :
+                List.of(Position.latest(), Position.since(Instant.now().plus(Duration.ofDays(1))))) {
             try (Reader reader = client.reader(OPEN, 0, ReaderConfig.fromStart().withPosition(end))) {
                 assertEquals(STABLE, reader.position());
             }
             client.groups().reset("reset", List.of(OffsetReset.of(OPEN, end)));
             assertEquals(STABLE, commitOf("reset", OPEN));
         }
-        client.consumer("newcomer", OPEN, ConsumerConfig.DEFAULT.withStart(Position.latest())).close();
+        client.consumer("newcomer", OPEN, ConsumerConfig.DEFAULT.withStart(Position.latest()))
+                .close();
         assertEquals(STABLE, commitOf("newcomer", OPEN));
     }
 
@@ -240,7 +256,9 @@ class CommittedReadsTest {
         assertEquals("abc", valuesIn(committed.body()));
         assertEquals(Optional.empty(), committed.headers().firstValue("Quorate-Record-Count"));
 
-        assertEquals(WHOLE_LOG, valuesIn(get(followerOf(OPEN), path + "?committed=false").body()));
+        assertEquals(
+                WHOLE_LOG,
+                valuesIn(get(followerOf(OPEN), path + "?committed=false").body()));
     }
 
     @Test
@@ -248,10 +266,17 @@ class CommittedReadsTest {
     void httpMarks() {
         TestNode node = followerOf(OPEN);
         assertEquals("7", header("Quorate-Stable-Offset", get(node, "open/partitions/0/records")));
-        assertEquals("7", member("stableOffset", get(node, "open/partitions/0/tail").body()));
-        assertEquals("7", member("offset", get(node, "open/partitions/0/offset?appendTimeMs=9000000000000").body()));
+        assertEquals(
+                "7", member("stableOffset", get(node, "open/partitions/0/tail").body()));
+        assertEquals(
+                "7",
+                member(
+                        "offset",
+                        get(node, "open/partitions/0/offset?appendTimeMs=9000000000000")
+                                .body()));
         assertTrue(get(node, "open/search").body().contains("\"complete\":true"));
-        assertEquals("cb", valuesIn(get(node, "open/search?backwards=true&limit=2").body()));
+        assertEquals(
+                "cb", valuesIn(get(node, "open/search?backwards=true&limit=2").body()));
 
         String beyond = header("Quorate-Cursor", get(node, "open/records?committed=false"));
         HttpResponse<String> nothing = get(node, "open/records?cursor=" + beyond);
@@ -265,7 +290,8 @@ class CommittedReadsTest {
         List<String> pages = new ArrayList<>();
         String cursor = "";
         while (!pages.contains("")) {
-            HttpResponse<String> page = get(followerOf(OPEN), "open/records?maxRecords=1&cursor=" + cursor, "Accept", type);
+            HttpResponse<String> page =
+                    get(followerOf(OPEN), "open/records?maxRecords=1&cursor=" + cursor, "Accept", type);
             pages.add(valuesIn(page.body()));
             cursor = page.headers().firstValue("Quorate-Cursor").orElseGet(() -> member("cursor", page.body()));
         }
@@ -276,11 +302,12 @@ class CommittedReadsTest {
     @DisplayName("the command counts only committed records, and says that a transaction holds it back")
     void command() {
         String told = "an open transaction holds back the records of open/0 from offset 7 on";
-        Map.of("", "abc", " --last 2", "bc", " --from end", "", " --group printers", "abc").forEach((options, letters) -> {
-            Ran ran = quorate("read open" + options);
-            assertEquals(List.of(0, letters), List.of(ran.exitCode(), ran.out()), ran::toString);
-            assertTrue(ran.err().startsWith(told), ran::toString);
-        });
+        Map.of("", "abc", " --last 2", "bc", " --from end", "", " --group printers", "abc")
+                .forEach((options, letters) -> {
+                    Ran ran = quorate("read open" + options);
+                    assertEquals(List.of(0, letters), List.of(ran.exitCode(), ran.out()), ran::toString);
+                    assertTrue(ran.err().startsWith(told), ran::toString);
+                });
         assertEquals(STABLE, commitOf("printers", OPEN));
         assertEquals(new Ran(0, "a", ""), quorate("read open --limit 1"));
         assertEquals(new Ran(0, WHOLE_LOG, ""), quorate("read open --uncommitted"));
@@ -289,7 +316,8 @@ class CommittedReadsTest {
 
     @ParameterizedTest(name = "commit: {0}")
     @ValueSource(booleans = {true, false})
-    @DisplayName("those who follow from the end at a follower wait for the outcome, and get the whole transaction or none of it")
+    @DisplayName(
+            "those who follow from the end at a follower wait for the outcome, and get the whole transaction or none of it")
     void following(boolean commit) throws Exception {
         String topic = "followed-" + commit;
         String expected = commit ? "de" : "e";
@@ -310,7 +338,8 @@ class CommittedReadsTest {
                     .with(ReadConsistency.ANY_REPLICA)
                     .preferring(follower.id());
             try (Reader reader = client.reader(topic, 0, config)) {
-                Await.until("the command says why it waits", Await.HANG, () -> errors.toString(UTF_8).contains("from offset 7 on"));
+                Await.until("the command says why it waits", Await.HANG, () -> errors.toString(UTF_8)
+                        .contains("from offset 7 on"));
                 assertEquals(List.of(), reader.poll(POLL));
 
                 writer.end(commit);
@@ -319,7 +348,8 @@ class CommittedReadsTest {
                 assertEquals(OptionalLong.empty(), reader.heldBackAt());
             }
             assertEquals(expected, command.join().out());
-            streams.forEach(events -> assertEquals(expected, valuesIn(events.body().collect(Collectors.joining()))));
+            streams.forEach(
+                    events -> assertEquals(expected, valuesIn(events.body().collect(Collectors.joining()))));
         }
     }
 
@@ -327,10 +357,15 @@ class CommittedReadsTest {
     @DisplayName("each kind of consumer is caught up at the open transaction, and has no lag when that is aborted")
     void consumers() {
         String topic = "consumed";
-        try (Writer writer = new Writer(cluster, topic, TopicOptions.NONE).plain("a").open("x").end(false).open("xx");
+        try (Writer writer = new Writer(cluster, topic, TopicOptions.NONE)
+                        .plain("a")
+                        .open("x")
+                        .end(false)
+                        .open("xx");
                 GroupConsumer polling = client.consumer("polling", topic, ConsumerConfig.DEFAULT);
                 GroupConsumer parallel = client.consumer("parallel", topic, ConsumerConfig.DEFAULT.withParallelism(2));
-                RecordPublisher publisher = RecordPublisher.of(client, "published", List.of(topic), ConsumerConfig.DEFAULT)) {
+                RecordPublisher publisher =
+                        RecordPublisher.of(client, "published", List.of(topic), ConsumerConfig.DEFAULT)) {
             StringBuffer handled = new StringBuffer();
             StringBuffer published = new StringBuffer();
             CompletableFuture<Boolean> running = inThread(() -> {
@@ -369,7 +404,9 @@ class CommittedReadsTest {
             }
 
             @Override
-            public boolean advance(Optional<Checkpoint> expected, Checkpoint next, Consumer.Handler<StringBuilder, Exception> effect) throws Exception {
+            public boolean advance(
+                    Optional<Checkpoint> expected, Checkpoint next, Consumer.Handler<StringBuilder, Exception> effect)
+                    throws Exception {
                 effect.handle(applied);
                 stored = Optional.of(next);
                 return true;
@@ -396,11 +433,18 @@ class CommittedReadsTest {
     }
 
     @Test
-    @DisplayName("resend sends the letters before an open transaction, and notes that it has passed the aborted records")
+    @DisplayName(
+            "resend sends the letters before an open transaction, and notes that it has passed the aborted records")
     void deadLetters() {
         cluster.createTopic("origin", 1);
         LogRecord letter = new DeadLetter(
-                        new TopicPartition("origin", 0), 0, Optional.empty(), DeadLetter.Reason.FAILED, 1, "", LogRecord.of(bytes("a")))
+                        new TopicPartition("origin", 0),
+                        0,
+                        Optional.empty(),
+                        DeadLetter.Reason.FAILED,
+                        1,
+                        "",
+                        LogRecord.of(bytes("a")))
                 .toRecord();
         try (Writer writer = new Writer(cluster, "dead", TopicOptions.NONE)) {
             writer.plain(letter).open("x").end(false).open("x").plain(letter);
@@ -411,17 +455,23 @@ class CommittedReadsTest {
     }
 
     @Test
-    @DisplayName("a key has its committed value, and compare-and-set names the open transaction and succeeds after its abort")
+    @DisplayName(
+            "a key has its committed value, and compare-and-set names the open transaction and succeeds after its abort")
     void compareAndSet() {
-        TopicOptions compacted = TopicOptions.NONE.withSetting("cleanup.policy", "compact").withSetting("compaction", "on");
+        TopicOptions compacted =
+                TopicOptions.NONE.withSetting("cleanup.policy", "compact").withSetting("compaction", "on");
         List<LogRecord> change = List.of(LogRecord.of(bytes("k"), bytes("b")));
-        try (Writer writer = new Writer(cluster, "table", compacted).open("a").end(true).open("x");
+        try (Writer writer = new Writer(cluster, "table", compacted)
+                        .open("a")
+                        .end(true)
+                        .open("x");
                 PartitionWriter conditional = client.writer("table", 0, ProducerConfig.DEFAULT)) {
             Ran got = quorate("get table k");
             assertEquals("a", got.out());
             assertTrue(got.err().contains("table/0 from offset 1 on"), got::toString);
             long seen = client.values("table").get(bytes("k")).nextOffset();
-            String conflict = assertThrows(CompletionException.class, conditional.appendAt(seen, change)::join).getMessage();
+            String conflict = assertThrows(CompletionException.class, conditional.appendAt(seen, change)::join)
+                    .getMessage();
             assertTrue(conflict.contains("a transaction is open from offset 1"), conflict);
 
             writer.end(false);
@@ -429,7 +479,8 @@ class CommittedReadsTest {
             Values.Latest latest = client.values("table").get(bytes("k"));
             assertEquals("a", new String(latest.value().orElseThrow(), UTF_8));
             assertFalse(latest.isHeldBack());
-            assertEquals(2, conditional.appendAt(latest.nextOffset(), change).join().offset());
+            assertEquals(
+                    2, conditional.appendAt(latest.nextOffset(), change).join().offset());
         }
     }
 
@@ -437,7 +488,8 @@ class CommittedReadsTest {
     @DisplayName("a session that has only read needs no leader, although a transaction is open")
     void sessionWithoutLeader() {
         TestNode follower = followerOf(OPEN);
-        ReaderConfig there = ReaderConfig.fromStart().with(ReadConsistency.ANY_REPLICA).preferring(follower.id());
+        ReaderConfig there =
+                ReaderConfig.fromStart().with(ReadConsistency.ANY_REPLICA).preferring(follower.id());
         List<String> tokens = new ArrayList<>();
         try (QuorateClient own = QuorateClient.connect(cluster.clientConfig());
                 Reader reader = own.reader(OPEN, 0, there)) {
@@ -460,7 +512,9 @@ class CommittedReadsTest {
     @DisplayName("readers that have passed the records which a recovery has aborted go on without a warning")
     void afterRecovery() throws IOException {
         try (TestCluster one = TestCluster.start(TestClusterConfig.ofNodes(1).withHttp());
-                Writer writer = new Writer(one, "recovered", TopicOptions.NONE).plain("a").open("xx")) {
+                Writer writer = new Writer(one, "recovered", TopicOptions.NONE)
+                        .plain("a")
+                        .open("xx")) {
             TestNode node = one.node(1);
             node.stop();
             Path data = one.directory().resolve("node-1");
@@ -469,18 +523,24 @@ class CommittedReadsTest {
             Ran adopted = quorate("node adopt " + data);
             assertEquals(0, adopted.exitCode(), adopted::toString);
             node.restart();
-            Await.until("the transaction is aborted", Await.HANG, () -> !get(node, "recovered/partitions/0/tail").body().contains("stableOffset"));
+            Await.until("the transaction is aborted", Await.HANG, () -> !get(node, "recovered/partitions/0/tail")
+                    .body()
+                    .contains("stableOffset"));
 
             try (GroupConsumer first = one.client().consumer("g", "recovered", ConsumerConfig.DEFAULT)) {
                 assertEquals("a", untilCaughtUp(first));
             }
-            String cursor = member("cursor", get(node, "recovered/records", "Accept", "application/json").body());
+            String cursor = member(
+                    "cursor",
+                    get(node, "recovered/records", "Accept", "application/json").body());
             writer.plain("b");
 
             try (GroupConsumer second = one.client().consumer("g", "recovered", ConsumerConfig.DEFAULT)) {
                 assertEquals("b", untilCaughtUp(second));
             }
-            assertEquals("b", valuesIn(get(node, "recovered/records?cursor=" + cursor).body()));
+            assertEquals(
+                    "b",
+                    valuesIn(get(node, "recovered/records?cursor=" + cursor).body()));
         }
     }
 
@@ -517,7 +577,12 @@ class CommittedReadsTest {
     }
 
     private static long commitOf(String group, String topic) {
-        return client.groups().offsets(group, topic).get(0).commit().map(GroupPosition.Commit::offset).orElse(-1L);
+        return client.groups()
+                .offsets(group, topic)
+                .get(0)
+                .commit()
+                .map(GroupPosition.Commit::offset)
+                .orElse(-1L);
     }
 
     private static Flow.Subscriber<Delivery> acknowledging(StringBuffer letters) {
@@ -552,8 +617,10 @@ class CommittedReadsTest {
     }
 
     private static HttpResponse<String> get(TestNode node, String path, String... headers) {
-        HttpRequest.Builder request = headers.length == 0 ? to(node, path) : to(node, path).headers(headers);
-        HttpResponse<String> response = HTTP.sendAsync(request.build(), BodyHandlers.ofString()).join();
+        HttpRequest.Builder request =
+                headers.length == 0 ? to(node, path) : to(node, path).headers(headers);
+        HttpResponse<String> response =
+                HTTP.sendAsync(request.build(), BodyHandlers.ofString()).join();
         assertEquals(200, response.statusCode(), response::body);
         return response;
     }
@@ -582,8 +649,10 @@ class CommittedReadsTest {
     /** The output comes without its line breaks. */
     private static Ran quorate(String line, ByteArrayOutputStream errors) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        Terminal terminal = new Terminal(InputStream.nullInputStream(), out, new PrintStream(errors, true, UTF_8), false, false, false);
-        CliContext context = new CliContext(terminal, Map.of("QUORATE_BOOTSTRAP", cluster.node(1).address()), cluster.directory());
+        Terminal terminal = new Terminal(
+                InputStream.nullInputStream(), out, new PrintStream(errors, true, UTF_8), false, false, false);
+        CliContext context = new CliContext(
+                terminal, Map.of("QUORATE_BOOTSTRAP", cluster.node(1).address()), cluster.directory());
         int exitCode = Main.run(context, (line.startsWith("node") ? line : line + " --timeout 60s").split(" ", -1));
         return new Ran(exitCode, out.toString(UTF_8).replace("\n", ""), errors.toString(UTF_8));
     }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.flow;
 
-import io.quorate.client.consumer.Progress;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
@@ -15,6 +14,7 @@ import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.ConsumerConfig.CommitMode;
 import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.PartitionListener;
+import io.quorate.client.consumer.Progress;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.net.Futures;
@@ -365,7 +365,8 @@ final class RecordSubscription implements Flow.Subscription {
     private void passEnd(TopicPartition partition, Progress progress) {
         long position = progress.position().orElse(0);
         synchronized (lock) {
-            boolean areEmitted = polled.isEmpty() || !polled.element().partition().equals(partition);
+            boolean areEmitted =
+                    polled.isEmpty() || !polled.element().partition().equals(partition);
             if (areEmitted && position > 0 && progress.lag().orElse(1) == 0) {
                 emitted.computeIfAbsent(partition, first -> new Unacknowledged())
                         .passTo(new Checkpoint(partition, 0, position));

@@ -39,7 +39,8 @@ final class Unacknowledged {
 
     /** Notes that no further record lies before this place. It counts only if all records are acknowledged. */
     void passTo(Checkpoint end) {
-        if (entries.isEmpty() && end.nextOffset() > processed.map(Checkpoint::nextOffset).orElse(0L)) {
+        if (entries.isEmpty()
+                && end.nextOffset() > processed.map(Checkpoint::nextOffset).orElse(0L)) {
             processed = Optional.of(end);
         }
     }

@@ -258,7 +258,10 @@ final class Cursor {
             feed.pass();
         } else if (obstacle instanceof Obstacle.Failed failed) {
             onFailure(feed, failed.error());
-        } else if (idle && decoded.isEmpty() && doubt.isEmpty() && claim.passFinalHole(feed.position(), feed.holeGeneration() > 0)) {
+        } else if (idle
+                && decoded.isEmpty()
+                && doubt.isEmpty()
+                && claim.passFinalHole(feed.position(), feed.holeGeneration() > 0)) {
             claim.generations().extendTo(feed.position(), feed.holeGeneration());
         }
     }
