@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.live;
 
+import java.util.concurrent.CopyOnWriteArrayList;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -366,10 +367,10 @@ class CommittedReadsTest {
                 GroupConsumer parallel = client.consumer("parallel", topic, ConsumerConfig.DEFAULT.withParallelism(2));
                 RecordPublisher publisher =
                         RecordPublisher.of(client, "published", List.of(topic), ConsumerConfig.DEFAULT)) {
-            StringBuffer handled = new StringBuffer();
-            StringBuffer published = new StringBuffer();
+            List<String> handled = new CopyOnWriteArrayList<>();
+            List<String> published = new CopyOnWriteArrayList<>();
             CompletableFuture<Boolean> running = inThread(() -> {
-                parallel.run(record -> handled.append(new String(record.value(), UTF_8)));
+                parallel.run(record -> handled.add(new String(record.value(), UTF_8)));
                 return true;
             });
             publisher.subscribe(acknowledging(published));
@@ -385,7 +386,7 @@ class CommittedReadsTest {
                     return client.groups().describe(group).lag().equals(OptionalLong.of(0));
                 });
             }
-            assertEquals(List.of("a", "a"), List.of(handled.toString(), published.toString()));
+            assertEquals(List.of(List.of("a"), List.of("a")), List.of(handled, published));
             parallel.stop();
             running.join();
         }
@@ -585,7 +586,7 @@ class CommittedReadsTest {
                 .orElse(-1L);
     }
 
-    private static Flow.Subscriber<Delivery> acknowledging(StringBuffer letters) {
+    private static Flow.Subscriber<Delivery> acknowledging(List<String> letters) {
         return new Flow.Subscriber<>() {
             @Override
             public void onSubscribe(Flow.Subscription subscription) {
@@ -594,13 +595,13 @@ class CommittedReadsTest {
 
             @Override
             public void onNext(Delivery delivery) {
-                letters.append(new String(delivery.record().value(), UTF_8));
+                letters.add(new String(delivery.record().value(), UTF_8));
                 delivery.acknowledge();
             }
 
             @Override
             public void onError(Throwable error) {
-                letters.append(error);
+                letters.add(error.toString());
             }
 
             @Override
