@@ -14,6 +14,8 @@ import io.quorate.internal.v1.KnownPeers;
 import io.quorate.internal.v1.MetadataCommand;
 import io.quorate.internal.v1.NodeReport;
 import io.quorate.internal.v1.PeerFrame;
+import io.quorate.internal.v1.TransactionalId;
+import io.quorate.v1.TransactionStatus;
 import io.quorate.internal.v1.RecoveryPlan;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.DescribeClusterRequest;
@@ -56,6 +58,8 @@ class ReleasedProtocolTest {
             PeerFrame.getDescriptor().getFile(),
             MetadataCommand.getDescriptor().getFile(),
             RecoveryPlan.getDescriptor().getFile(),
+            TransactionStatus.getDescriptor().getFile(),
+            TransactionalId.getDescriptor().getFile(),
             KnownPeers.getDescriptor().getFile());
 
     private static TreeSet<String> known() {
