@@ -3,7 +3,6 @@ package io.quorate.node.cluster.transaction;
 
 import io.quorate.internal.v1.EndRequest;
 import io.quorate.internal.v1.EndResponse;
-import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.ProtobufKind;
@@ -113,12 +112,12 @@ final class Participants {
 
     private void apply(long participant, TransactionEnd end, Consumer<Result<Boolean>> answer) {
         GroupName name = nameOf(participant).orElse(null);
-        if (name != null && name.topic().equals(GroupApi.TOPIC)) {
-            offsets.get().endTransaction(name.partition(), end, answer);
-        } else if (name != null && InternalTopic.holdsRecords(name.topic())) {
+        if (name == null) {
+            answer.accept(Attempts.later("this node does not know the partition"));
+        } else if (InternalTopic.holdsRecords(name.topic())) {
             replicas.endTransaction(name, end, answer);
         } else {
-            answer.accept(Attempts.later("this node does not know the partition"));
+            offsets.get().endTransaction(name.partition(), end, answer);
         }
     }
 }

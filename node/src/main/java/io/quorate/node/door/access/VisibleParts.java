@@ -3,10 +3,10 @@ package io.quorate.node.door.access;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.TopicView;
-import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupDescription.MemberView;
 import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TransactionDescription;
@@ -149,7 +149,7 @@ final class VisibleParts {
 
     static TransactionDescription ofTransaction(TransactionDescription all, Viewer viewer) {
         return all.withParticipants(all.participants().stream()
-                .filter(partition -> partition.topic().equals(GroupApi.TOPIC)
+                .filter(partition -> !InternalTopic.holdsRecords(partition.topic())
                         || viewer.sees(Right.topic(Operation.DESCRIBE, partition.topic())))
                 .toList());
     }
