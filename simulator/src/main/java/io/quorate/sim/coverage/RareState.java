@@ -274,7 +274,7 @@ public enum RareState {
     STAGED_OFFSET_FETCHED(60),
     COMMIT_KEPT_THROUGH_BREAK(60),
     /** A break has kept a record that a committed reader had seen, and has lost its commit. */
-    READER_TOLD_OF_LOST_COMMIT(500);
+    READER_TOLD_OF_LOST_COMMIT(200);
 
     private final int surelyMetBy;
 

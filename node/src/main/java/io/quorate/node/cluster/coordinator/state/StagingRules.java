@@ -82,10 +82,15 @@ final class StagingRules {
         int more = (int) added.keySet().stream()
                 .filter(partition -> !group.hasRoomFor(partition))
                 .count();
+        int overlaps = (int) added.entrySet().stream()
+                .filter(each -> group.staged().containsKey(each.getKey())
+                        && group.stagedIn(each.getKey()).stream()
+                                .noneMatch(earlier -> isOf(each.getValue().transaction(), earlier)))
+                .count();
         long moreBytes = added.values().stream().mapToLong(Staged::textBytes).sum();
         return group.usage()
                 .whyNoOffsets(group, more)
-                .or(() -> group.usage().whyNoStaged(group, added.size()))
+                .or(() -> group.usage().whyNoOverlaps(group, overlaps))
                 .or(() -> group.usage().whyNoText(group, moreBytes));
     }
 

@@ -27,7 +27,10 @@ public final class Usage {
 
     int members;
     int offsets;
-    int staged;
+
+    /** The staged offsets beyond the first of each partition. That one always fits, so no group can stop another. */
+    int overlaps;
+
     int owners;
     long textBytes;
 
@@ -53,8 +56,8 @@ public final class Usage {
         return exceeds(group, "offsets", offsets + more, MAX_OFFSETS);
     }
 
-    Optional<Refusal> whyNoStaged(Group group, int more) {
-        return exceeds(group, "offsets of open transactions", staged + more, MAX_OFFSETS);
+    Optional<Refusal> whyNoOverlaps(Group group, int more) {
+        return exceeds(group, "offsets that a second open transaction has staged", overlaps + more, MAX_OFFSETS);
     }
 
     Optional<Refusal> whyNoOwners(Group group, int more) {

@@ -132,7 +132,25 @@ class StagingRulesTest {
         full.accepts(end(2, true));
 
         Usage usage = full.group().usage();
-        assertEquals(List.of(Usage.MAX_OFFSETS, 0, 0L), List.of(usage.offsets, usage.staged, usage.textBytes));
+        assertEquals(List.of(Usage.MAX_OFFSETS, 0, 0L), List.of(usage.offsets, usage.overlaps, usage.textBytes));
+    }
+
+    @Test
+    @DisplayName("is taken as the only one of its partition, however many offsets another group has staged")
+    void otherGroupCannotFill() {
+        AppliedGroups full = new AppliedGroups(false).widen();
+        Command many = new Command.Commit(
+                "greedy",
+                "",
+                0,
+                LongStream.rangeClosed(1, Usage.MAX_OFFSETS / 4)
+                        .mapToObj(partition -> new NewOffset(partition, 1, 0, ""))
+                        .toList());
+        LongStream.rangeClosed(1, 5).forEach(producerId -> full.accepts(stage(producerId, many)));
+        full.refuses(Reason.LIMIT_REACHED, stage(6, many));
+
+        full.accepts(stage(7, replace(4)));
+        full.accepts(stage(7, replace(5)));
     }
 
     @Test
@@ -145,7 +163,7 @@ class StagingRulesTest {
         state.restatement().forEach(other::accepts);
 
         assertEquals(state.snapshot(), other.snapshot());
-        assertEquals(1, other.group().usage().staged);
+        assertEquals(state.group().usage().textBytes, other.group().usage().textBytes);
     }
 
     @Test
