@@ -73,7 +73,10 @@ public final class Comparison {
             case "quorate" -> quorate;
             case "quorate-kafka" -> new KafkaPortContender(quorate);
             case "quorate-tls" -> new SecuredContender(quorate);
-            default -> new QuorateContender(Path.of(parts.get(0)).toAbsolutePath(), basePort, settings);
+            default -> {
+                QuorateContender other = new QuorateContender(Path.of(parts.get(0)).toAbsolutePath(), basePort, settings);
+                yield Boolean.getBoolean("kafkaClient") ? new KafkaPortContender(other) : other;
+            }
         };
     }
 

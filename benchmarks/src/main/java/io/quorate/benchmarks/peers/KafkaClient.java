@@ -6,9 +6,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -16,6 +18,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
@@ -31,12 +34,16 @@ final class KafkaClient implements Contender.Client {
     /** Of all partitions of a compacted topic. */
     private static final int SEGMENT_BYTES = 16 << 20;
 
+    /** Of the search for one whose coordinator is not the leader. */
+    private static final int MAX_TRANSACTIONAL_IDS = 50;
+
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private final List<String> bootstrap;
     private final String topic;
     private final int partitions;
     private final Admin admin;
+    private final Map<String, Object> tuned;
     private final KafkaProducer<byte[], byte[]> producer;
     private final Random random = new Random(1);
     private long keys;
@@ -46,6 +53,13 @@ final class KafkaClient implements Contender.Client {
 
     /** The offset of a record that the next one replaces. */
     private long mark;
+
+    /** The producer of {@link #append}. It is the transactional one during {@link #transact}. */
+    private KafkaProducer<byte[], byte[]> appending;
+
+    private @Nullable KafkaProducer<byte[], byte[]> transactional;
+    private @Nullable Committers committers;
+    private int transactionalIds;
 
     /** Waits for the nodes, and creates the topic. */
     KafkaClient(List<String> bootstrap, String topic, int partitions, Map<String, String> topicSettings)
@@ -59,7 +73,7 @@ final class KafkaClient implements Contender.Client {
                 .all()
                 .get();
         // Kafka's default batches are small and wait for more records, which would put it at a disadvantage here.
-        this.producer = producer(Map.of(
+        this.tuned = Map.of(
                 "bootstrap.servers",
                 bootstrap,
                 "acks",
@@ -69,7 +83,9 @@ final class KafkaClient implements Contender.Client {
                 "batch.size",
                 Math.min(256 << 10, BATCH_BYTES_OF_ALL_PARTITIONS / partitions),
                 "reconnect.backoff.max.ms",
-                100));
+                100);
+        this.producer = producer(tuned);
+        this.appending = producer;
         // A partition that is still being created may refuse a first batch and take the second. The first is then
         // out of order for ever. So each partition gets one batch alone.
         for (int partition = 0; partition < partitions; partition++) {
@@ -86,7 +102,60 @@ final class KafkaClient implements Contender.Client {
     public void append(byte[] record, Consumer<@Nullable Exception> done) {
         byte[] key =
                 partitions > 1 || liveKeys > 0 ? Contender.key(liveKeys > 0 ? random.nextInt(liveKeys) : ++keys) : null;
-        producer.send(new ProducerRecord<>(topic, key, record), (result, failure) -> done.accept(failure));
+        appending.send(new ProducerRecord<>(topic, key, record), (result, failure) -> done.accept(failure));
+    }
+
+    /** Returns a producer that is ready for transactions, under the next {@link #transactionalId}. */
+    private KafkaProducer<byte[], byte[]> transactionalProducer(Map<String, Object> settings) {
+        transactionalIds++;
+        Map<String, Object> named = new TreeMap<>(settings);
+        named.put("transactional.id", transactionalId());
+        KafkaProducer<byte[], byte[]> started = producer(named);
+        started.initTransactions();
+        return started;
+    }
+
+    private String transactionalId() {
+        return topic + "-" + transactionalIds;
+    }
+
+    /** Starts producers that commit each append. They end with this client. */
+    Contender.Writer startCommitters(int count) {
+        // With large batches, a hundred producers would fill the heap.
+        Map<String, Object> small = new TreeMap<>(tuned);
+        small.remove("batch.size");
+        committers = new Committers(
+                Stream.generate(() -> transactionalProducer(small)).limit(count).toList(), topic, partitions);
+        return committers;
+    }
+
+    /** Puts the appends of this work into one transaction, and commits or aborts it. */
+    void transact(boolean commits, Meanwhile work) throws InterruptedException {
+        if (transactional == null) {
+            transactional = transactionalProducer(tuned);
+        }
+        appending = transactional;
+        appending.beginTransaction();
+        work.run();
+        if (commits) {
+            appending.commitTransaction();
+        } else {
+            appending.abortTransaction();
+        }
+        appending = producer;
+    }
+
+    /** Reads a topic with transactions from its start, again and again. Its last record must be in no transaction. */
+    double recordsReadPerSecond(IsolationLevel isolation, Duration length) {
+        try (KafkaSource source = new KafkaSource(bootstrap, topic, partitions, false, false, true, isolation)) {
+            source.poll();
+            long start = System.nanoTime();
+            long records = 0;
+            do {
+                records += source.poll();
+            } while (System.nanoTime() - start < length.toNanos());
+            return records * 1e9 / (System.nanoTime() - start);
+        }
     }
 
     /** Makes the topic compacted, once. From then on each record gets one of these keys, at random. */
@@ -142,14 +211,14 @@ final class KafkaClient implements Contender.Client {
 
     /** Waits until a read from the start gets fewer records than this. */
     void awaitFewerThan(long records) throws ExecutionException, InterruptedException {
-        try (KafkaSource source = new KafkaSource(bootstrap, topic, partitions, false, true, true)) {
+        try (KafkaSource source = new KafkaSource(bootstrap, topic, partitions, false, true, true, IsolationLevel.READ_UNCOMMITTED)) {
             await("compaction", () -> source.countPass() < records);
         }
     }
 
     @Override
     public Source reader(boolean follows, boolean discards) {
-        return new KafkaSource(bootstrap, topic, partitions, follows, discards, liveKeys > 0);
+        return new KafkaSource(bootstrap, topic, partitions, follows, discards, liveKeys > 0, IsolationLevel.READ_UNCOMMITTED);
     }
 
     /**
@@ -161,13 +230,43 @@ final class KafkaClient implements Contender.Client {
             Load load = new Load((record, done) -> plain.send(
                     new ProducerRecord<>(topic, 0, null, record), (result, failure) -> done.accept(failure)));
             load.latenciesMillis(length);
-            int leader = leader();
-            cluster.kill(leader);
-            double[] afterKill = load.latenciesMillis(length);
-            cluster.restart(leader);
-            await("all replicas", () -> firstPartition().isr().size() == Contender.NODES);
-            return afterKill[afterKill.length - 1];
+            return pauseMillis(load, cluster, leader(), length);
         }
+    }
+
+    /** As {@link #failoverMillis}, for commits and their coordinator. The leader of the partition stays up. */
+    double coordinatorFailoverMillis(Trial cluster, Duration length) throws ExecutionException, InterruptedException {
+        for (int tries = 0; tries < MAX_TRANSACTIONAL_IDS; tries++) {
+            try (Committers plain =
+                    new Committers(List.of(transactionalProducer(Map.of("bootstrap.servers", bootstrap))), topic, 1)) {
+                if (coordinator() != leader()) {
+                    Load load = new Load(plain);
+                    load.latenciesMillis(length);
+                    // A node that has just returned may have taken over meanwhile.
+                    int coordinator = coordinator();
+                    if (coordinator != leader()) {
+                        return pauseMillis(load, cluster, coordinator, length);
+                    }
+                }
+            }
+        }
+        throw new IllegalStateException("the leader of the partition coordinates all transactions");
+    }
+
+    private int coordinator() throws ExecutionException, InterruptedException {
+        return admin.describeTransactions(List.of(transactionalId()))
+                .description(transactionalId())
+                .get()
+                .coordinatorId();
+    }
+
+    private double pauseMillis(Load load, Trial cluster, int victim, Duration length)
+            throws ExecutionException, InterruptedException {
+        cluster.kill(victim);
+        double[] afterKill = load.latenciesMillis(length);
+        cluster.restart(victim);
+        await("all replicas", () -> firstPartition().isr().size() == Contender.NODES);
+        return afterKill[afterKill.length - 1];
     }
 
     @Override
@@ -213,6 +312,12 @@ final class KafkaClient implements Contender.Client {
 
     @Override
     public void close() {
+        if (committers != null) {
+            committers.close();
+        }
+        if (transactional != null) {
+            transactional.close(Duration.ZERO);
+        }
         producer.close(Duration.ofSeconds(5));
         admin.close(Duration.ofSeconds(5));
     }

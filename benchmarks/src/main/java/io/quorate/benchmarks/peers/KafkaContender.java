@@ -32,6 +32,8 @@ record KafkaContender(Path libraries, boolean flushes, int basePort, List<String
                                 "controller.listener.names=CONTROLLER",
                                 "listeners=PLAINTEXT://" + clientAddress(node) + ",CONTROLLER://" + peerAddress(node),
                                 "min.insync.replicas=" + Math.min(2, NODES),
+                                "transaction.state.log.replication.factor=" + NODES,
+                                "transaction.state.log.min.isr=" + Math.min(2, NODES),
                                 "log.segment.delete.delay.ms=1000",
                                 "log.initial.task.delay.ms=1000",
                                 // As often as Quorate looks for work by default.

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteBufferDeserializer;
@@ -31,7 +32,7 @@ final class KafkaSource implements Source {
     private long passes;
 
     KafkaSource(
-            List<String> bootstrap, String topic, int partitions, boolean follows, boolean discards, boolean hasHoles) {
+            List<String> bootstrap, String topic, int partitions, boolean follows, boolean discards, boolean hasHoles, IsolationLevel isolation) {
         Class<?> deserializer = discards ? ByteBufferDeserializer.class : ByteArrayDeserializer.class;
         this.consumer = new KafkaConsumer<>(Map.of(
                 "bootstrap.servers",
@@ -42,6 +43,8 @@ final class KafkaSource implements Source {
                 deserializer,
                 "check.crcs",
                 !discards,
+                "isolation.level",
+                isolation.toString(),
                 // With the default, the fetch at the end of a pass would hold up the next pass for half a second.
                 "fetch.max.wait.ms",
                 follows ? 500 : 5));

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.KafkaException;
 
 /**
  * Measures throughput and latency over few and many partitions. All clusters start and warm up once, then take short
@@ -135,7 +136,7 @@ public final class PartitionComparison {
         String format =
                 switch (workload.pace()) {
                     case STEADY, SINGLE -> "%,.2f";
-                    case FULL, FANOUT, READ, FAILOVER, SWEEP, CONTEND -> "%,.0f";
+                    case FULL, FANOUT, READ, FAILOVER, SWEEP, CONTEND, COMMIT, INTERVAL, ABORTED, COORDINATOR -> "%,.0f";
                 };
         return logs.stream()
                 .flatMap(List::stream)
@@ -199,11 +200,11 @@ public final class PartitionComparison {
             this.cluster = cluster;
             this.workload = workload;
             this.client = client;
-            this.load = new Load(client);
+            this.load = new Load(workload.startWriter(client));
         }
 
         private void warmUp(Duration length) throws InterruptedException, ExecutionException {
-            if (workload.pace() != Workload.Pace.FAILOVER) {
+            if (!workload.kills()) {
                 withReaders(readers -> run(readers, length));
             }
         }
@@ -212,7 +213,7 @@ public final class PartitionComparison {
             withReaders(readers -> {
                 Map<String, Double> figures = new TreeMap<>();
                 String busiest = "";
-                if (workload.pace() == Workload.Pace.FAILOVER || workload.pace() == Workload.Pace.CONTEND) {
+                if (workload.hasParts()) {
                     figures.putAll(runWithProbe(readers));
                 } else if (workload.pace() == Workload.Pace.SWEEP) {
                     awaitQuiet();
@@ -265,7 +266,7 @@ public final class PartitionComparison {
             }
             try (Readers readers = workload.startReaders(load, client)) {
                 work.take(readers);
-            } catch (IllegalStateException | QuorateException failure) {
+            } catch (IllegalStateException | QuorateException | KafkaException failure) {
                 System.err.println(
                         workload.cells() + " | " + name + ": " + failure + ", caused by " + failure.getCause());
                 failed = true;

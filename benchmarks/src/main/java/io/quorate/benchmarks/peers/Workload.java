@@ -4,13 +4,19 @@ package io.quorate.benchmarks.peers;
 import io.quorate.client.measure.Readers;
 import java.time.Duration;
 import java.util.DoubleSummaryStatistics;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.IsolationLevel;
 
-/** A load of records of 1 KiB on a topic with this many partitions. */
-record Workload(Pace pace, int partitions, int readers, boolean discards, boolean compacted) {
+/**
+ * A load of records of 1 KiB on a topic with this many partitions.
+ *
+ * @param producers the transactional producers of {@link Pace#COMMIT}
+ */
+record Workload(Pace pace, int partitions, int readers, int producers, boolean discards, boolean compacted) {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int IN_FLIGHT = 1_000;
     private static final int PER_SECOND = 2_000;
@@ -27,6 +33,11 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
     /** Of appends, between two questions whether a sweep has ended. */
     private static final Duration SLICE = Duration.ofMillis(100);
 
+    private static final Duration COMMIT_INTERVAL = Duration.ofMillis(100);
+
+    /** Of the log that has aborted transactions. */
+    private static final int RECORDS_PER_TRANSACTION = 100;
+
     enum Pace {
         FULL("1,000 in flight"),
         STEADY("2,000 per second"),
@@ -35,7 +46,11 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
         READ("from the start"),
         FAILOVER("leader killed"),
         SWEEP("the cleaner alone"),
-        CONTEND("1,000 in flight beside the cleaner");
+        CONTEND("1,000 in flight beside the cleaner"),
+        COMMIT("committing a record to each partition"),
+        INTERVAL("1,000 in flight, a commit every 100 ms"),
+        ABORTED("from the start, a tenth aborted"),
+        COORDINATOR("coordinator killed");
 
         private final String words;
 
@@ -49,13 +64,18 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
         String[] parts = name.split(":", -1);
         String[] numbers = parts[1].split("x", -1);
         Pace pace = Pace.valueOf(parts[0].replaceFirst("-.*", "").toUpperCase(Locale.ROOT));
-        int usualReaders = pace == Pace.FANOUT || pace == Pace.READ ? 1 : 0;
+        int clients = numbers.length > 1 ? Integer.parseInt(numbers[1]) : 1;
         return new Workload(
                 pace,
                 Integer.parseInt(numbers[0]),
-                numbers.length > 1 ? Integer.parseInt(numbers[1]) : usualReaders,
+                pace == Pace.FANOUT || pace == Pace.READ ? clients : 0,
+                pace == Pace.COMMIT ? clients : 0,
                 parts[0].endsWith("-discard"),
                 parts[0].endsWith("-compacted") || pace == Pace.SWEEP || pace == Pace.CONTEND);
+    }
+
+    Contender.Writer startWriter(Contender.Client client) {
+        return pace == Pace.COMMIT ? kafkas(client).startCommitters(producers) : client;
     }
 
     /** Starts the readers of one turn. Most workloads have none. */
@@ -66,6 +86,9 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
         if (sweeps()) {
             kafkas(client).makeDirty(load, RECORDS_TO_SWEEP);
         }
+        if (pace == Pace.ABORTED) {
+            fillWithTransactions(load, kafkas(client));
+        }
         boolean fills = pace == Pace.READ && load.appended() < RECORDS_TO_READ;
         if (fills) {
             load.fillTo(RECORDS_TO_READ);
@@ -75,6 +98,14 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
             kafkas(client).awaitFewerThan(load.appended() * 3 / 4);
         }
         return Readers.start(readers, () -> client.reader(pace == Pace.FANOUT, discards), PATIENCE);
+    }
+
+    private static void fillWithTransactions(Load load, KafkaClient client) throws InterruptedException {
+        for (int number = 1; load.appended() < RECORDS_TO_READ; number++) {
+            client.transact(number % 10 != 0, () -> load.fillTo(load.appended() + RECORDS_PER_TRANSACTION));
+        }
+        // A reader knows the end of a pass by this record. Each turn adds one, because Kafka writes its markers late.
+        load.fillTo(load.appended() + 1);
     }
 
     /** Returns the figures by their names. */
@@ -99,7 +130,40 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
                 yield Map.of("records/s swept", RECORDS_TO_SWEEP * 1e9 / (System.nanoTime() - start));
             }
             case CONTEND -> contend(load, kafkas(client), length);
+            case COMMIT -> Map.of("commits/s", load.recordsPerSecond(producers, length));
+            case INTERVAL ->
+                withAndWithout("idempotent", "in transactions", commits -> commits
+                        ? committedPerSecond(load, kafkas(client), length.dividedBy(4))
+                        : load.recordsPerSecond(IN_FLIGHT, length.dividedBy(4)));
+            case ABORTED ->
+                withAndWithout("uncommitted", "committed", committed -> kafkas(client)
+                        .recordsReadPerSecond(
+                                committed ? IsolationLevel.READ_COMMITTED : IsolationLevel.READ_UNCOMMITTED,
+                                length.dividedBy(4)));
+            case COORDINATOR -> Map.of("pause, ms", kafkas(client).coordinatorFailoverMillis(cluster, length));
         };
+    }
+
+    /** Runs each way twice, once first and once last. */
+    private static Map<String, Double> withAndWithout(String without, String with, Turns.Run run)
+            throws InterruptedException {
+        List<Turns> both = Turns.measure(2, run);
+        double plain = (both.get(0).without() + both.get(1).without()) / 2;
+        double transactional = (both.get(0).with() + both.get(1).with()) / 2;
+        return Map.of(
+                "records/s " + without, plain,
+                "records/s " + with, transactional,
+                "share kept, %", 100 * transactional / plain);
+    }
+
+    private static double committedPerSecond(Load load, KafkaClient client, Duration length)
+            throws InterruptedException {
+        long start = System.nanoTime();
+        long before = load.appended();
+        do {
+            client.transact(true, () -> load.recordsPerSecond(IN_FLIGHT, COMMIT_INTERVAL));
+        } while (System.nanoTime() - start < length.toNanos());
+        return (load.appended() - before) * 1e9 / (System.nanoTime() - start);
     }
 
     /** Both rates come from slices of the same length, because each slice ends with an empty window. */
@@ -120,6 +184,16 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
     /** Whether a turn is one sweep. It cannot be repeated, and lasts as long as it takes. */
     boolean sweeps() {
         return pace == Pace.SWEEP || pace == Pace.CONTEND;
+    }
+
+    /** Whether a turn kills a node. */
+    boolean kills() {
+        return pace == Pace.FAILOVER || pace == Pace.COORDINATOR;
+    }
+
+    /** Whether a turn has parts with different work, so that one processor time would say nothing. */
+    boolean hasParts() {
+        return kills() || pace == Pace.CONTEND || pace == Pace.INTERVAL || pace == Pace.ABORTED;
     }
 
     /** Counts the records that this workload has written so far, or read if it writes none. */
@@ -144,6 +218,9 @@ record Workload(Pace pace, int partitions, int readers, boolean discards, boolea
         String who = readers == 0
                 ? ""
                 : readers + (discards ? " discarding" : "") + (readers == 1 ? " reader " : " readers ");
+        if (producers > 0) {
+            who = producers + (producers == 1 ? " producer " : " producers ");
+        }
         return String.format(Locale.ROOT, "%,d | %s", partitions, who + pace.words + (compacted ? ", compacted" : ""));
     }
 }
