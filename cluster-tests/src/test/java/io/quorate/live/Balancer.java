@@ -19,6 +19,7 @@ final class Balancer implements AutoCloseable {
     private final Executor threads = task -> new Thread(task, "balancer").start();
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final AtomicLong bytes = new AtomicLong();
+    private boolean stalled;
 
     Balancer(List<String> nodes) throws IOException {
         threads.execute(() -> {
@@ -39,6 +40,18 @@ final class Balancer implements AutoCloseable {
 
     void dropConnections() {
         sockets.forEach(this::drop);
+    }
+
+    /** A stalled balancer passes no bytes, and tells nobody. They arrive when the stall ends. */
+    synchronized void stall(boolean stalls) {
+        stalled = stalls;
+        notifyAll();
+    }
+
+    private synchronized void awaitFlow() throws InterruptedException {
+        while (stalled) {
+            wait();
+        }
     }
 
     private void acceptFor(List<String> nodes, int turn) {
@@ -66,10 +79,11 @@ final class Balancer implements AutoCloseable {
             to.setTcpNoDelay(true);
             byte[] buffer = new byte[64 << 10];
             for (int read; (read = from.getInputStream().read(buffer)) >= 0; ) {
+                awaitFlow();
                 bytes.addAndGet(read);
                 to.getOutputStream().write(buffer, 0, read);
             }
-        } catch (IOException broken) {
+        } catch (IOException | InterruptedException broken) {
             drop(from);
         }
     }
@@ -87,5 +101,6 @@ final class Balancer implements AutoCloseable {
     public void close() throws IOException {
         port.close();
         dropConnections();
+        stall(false);
     }
 }

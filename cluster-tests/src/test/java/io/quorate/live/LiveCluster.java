@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -45,7 +46,7 @@ public final class LiveCluster implements AutoCloseable {
     private static final List<LiveCluster> OPEN = new CopyOnWriteArrayList<>();
 
     private final Path directory;
-    private final Map<String, String> settings;
+    private final IntFunction<Map<String, String>> settings;
     private final List<String> launcher;
     private final List<Node> nodes = new ArrayList<>();
     /** 0: the nodes have no zones. */
@@ -137,7 +138,7 @@ public final class LiveCluster implements AutoCloseable {
             if (zones != 0) {
                 environment.put("QUORATE_NODE_ZONE", zone());
             }
-            environment.putAll(settings);
+            environment.putAll(settings.apply(id));
             return environment;
         }
 
@@ -156,6 +157,10 @@ public final class LiveCluster implements AutoCloseable {
     }
 
     private LiveCluster(Path directory, Map<String, String> settings, List<String> launcher) {
+        this(directory, node -> settings, launcher);
+    }
+
+    private LiveCluster(Path directory, IntFunction<Map<String, String>> settings, List<String> launcher) {
         this.directory = directory;
         this.settings = settings;
         this.launcher = launcher;
@@ -190,6 +195,11 @@ public final class LiveCluster implements AutoCloseable {
 
     /** Starts a cluster with the given launcher. */
     static LiveCluster start(Path directory, int size, Map<String, String> settings, List<String> launcher) {
+        return start(new LiveCluster(directory, settings, launcher), size, false);
+    }
+
+    /** Starts a cluster whose settings depend on the id of the node. */
+    static LiveCluster start(Path directory, int size, IntFunction<Map<String, String>> settings, List<String> launcher) {
         return start(new LiveCluster(directory, settings, launcher), size, false);
     }
 
