@@ -95,7 +95,8 @@ final class KafkaProxy implements AutoCloseable {
         }
 
         void awaitNode() {
-            Await.until("node " + node + " answers a held request, or closes its connection", Await.HANG, () -> settled);
+            Await.until(
+                    "node " + node + " answers a held request, or closes its connection", Await.HANG, () -> settled);
         }
     }
 
@@ -129,8 +130,8 @@ final class KafkaProxy implements AutoCloseable {
             try {
                 while (true) {
                     ByteBuffer frame = read(toClient);
-                    String clientId = new String(
-                            frame.array(), CLIENT_ID + Short.BYTES, frame.getShort(CLIENT_ID), UTF_8);
+                    String clientId =
+                            new String(frame.array(), CLIENT_ID + Short.BYTES, frame.getShort(CLIENT_ID), UTF_8);
                     Kind kind = new Kind(clientId, ApiKeys.forId(frame.getShort(API)));
                     last.put(kind, new Sent(node, frame.getShort(VERSION)));
                     CompletableFuture<Held> holder = wanted.remove(kind);

@@ -199,7 +199,8 @@ public final class LiveCluster implements AutoCloseable {
     }
 
     /** Starts a cluster whose settings depend on the id of the node. */
-    static LiveCluster start(Path directory, int size, IntFunction<Map<String, String>> settings, List<String> launcher) {
+    static LiveCluster start(
+            Path directory, int size, IntFunction<Map<String, String>> settings, List<String> launcher) {
         return start(new LiveCluster(directory, settings, launcher), size, false);
     }
 

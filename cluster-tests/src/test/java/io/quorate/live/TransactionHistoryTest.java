@@ -120,10 +120,14 @@ class TransactionHistoryTest {
                 directory,
                 NODES,
                 node -> Map.of(
-                        "QUORATE_CLUSTER_NODES", peers,
-                        "QUORATE_PEER_LISTEN", "127.0.0.1:" + peerPorts.get(node - 1),
-                        "QUORATE_KAFKA_LISTEN", "127.0.0.1:" + kafkaPorts.get(node - 1),
-                        "QUORATE_KAFKA_ADVERTISE", proxy.address(node)),
+                        "QUORATE_CLUSTER_NODES",
+                        peers,
+                        "QUORATE_PEER_LISTEN",
+                        "127.0.0.1:" + peerPorts.get(node - 1),
+                        "QUORATE_KAFKA_LISTEN",
+                        "127.0.0.1:" + kafkaPorts.get(node - 1),
+                        "QUORATE_KAFKA_ADVERTISE",
+                        proxy.address(node)),
                 QuorateProcess.usualLauncher()));
         quorate = closeLater(cluster.connect());
         quorate.admin().createTopic(TOPIC, PARTITIONS, NODES);
@@ -163,7 +167,9 @@ class TransactionHistoryTest {
         for (HistoryWriter writer : writers) {
             assertEquals(
                     EnumSet.allOf(Outcome.class),
-                    writer.history().stream().map(HistoryWriter.Written::outcome).collect(Collectors.toSet()),
+                    writer.history().stream()
+                            .map(HistoryWriter.Written::outcome)
+                            .collect(Collectors.toSet()),
                     writer.name);
             assertEquals(
                     writer.name.equals(Client.JAVA_VERSION_2.name()),
@@ -176,10 +182,14 @@ class TransactionHistoryTest {
         long start = System.nanoTime();
         switch (fault) {
             case KILLED_NODE -> strike(node -> node.process().kill(), LiveCluster.Node::start);
-            case FROZEN_NODE -> strike(node -> node.process().pause(), node -> node.process().resume());
-            case CUT_LINKS -> strike(node -> linksTo(node).stall(true), node -> linksTo(node).stall(false));
-            case LATE_PRODUCE -> inEachWriter(writer -> deliverLate(writer, PRODUCE)).join();
-            case LATE_END -> inEachWriter(writer -> deliverLate(writer, END_TXN)).join();
+            case FROZEN_NODE ->
+                strike(node -> node.process().pause(), node -> node.process().resume());
+            case CUT_LINKS ->
+                strike(node -> linksTo(node).stall(true), node -> linksTo(node).stall(false));
+            case LATE_PRODUCE ->
+                inEachWriter(writer -> deliverLate(writer, PRODUCE)).join();
+            case LATE_END ->
+                inEachWriter(writer -> deliverLate(writer, END_TXN)).join();
             case REPLACED_PRODUCER -> inEachWriter(this::replaceProducer).join();
             case KILLED_APPLICATION -> inEachWriter(this::killApplication).join();
         }

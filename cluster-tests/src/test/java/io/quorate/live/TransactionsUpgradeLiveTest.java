@@ -41,7 +41,8 @@ class TransactionsUpgradeLiveTest {
     private static final String TOPIC = "orders";
 
     @Test
-    @DisplayName("refuses transactions with the reason, serves them after the last node, and shows a released reader no hole")
+    @DisplayName(
+            "refuses transactions with the reason, serves them after the last node, and shows a released reader no hole")
     void transactions(@TempDir Path directory) {
         List<String> released = List.of(
                 "env",
@@ -105,7 +106,8 @@ class TransactionsUpgradeLiveTest {
             assertThrows(
                     CancellationException.class,
                     () -> producer.transact(tx -> {
-                        tx.send(TOPIC, LogRecord.of("own aborted".getBytes(UTF_8))).join();
+                        tx.send(TOPIC, LogRecord.of("own aborted".getBytes(UTF_8)))
+                                .join();
                         throw new CancellationException();
                     }));
         }
@@ -135,7 +137,8 @@ class TransactionsUpgradeLiveTest {
         String address = "127.0.0.1:" + LiveCluster.freePorts(1).get(0);
         node.process().terminate();
         assertEquals(0, node.process().awaitExit(Await.HANG), node.log());
-        node.start(Stream.concat(Stream.of("env", "QUORATE_KAFKA_LISTEN=" + address), QuorateProcess.usualLauncher().stream())
+        node.start(Stream.concat(
+                        Stream.of("env", "QUORATE_KAFKA_LISTEN=" + address), QuorateProcess.usualLauncher().stream())
                 .toList());
         return address;
     }

@@ -74,7 +74,8 @@ public final class Comparison {
             case "quorate-kafka" -> new KafkaPortContender(quorate);
             case "quorate-tls" -> new SecuredContender(quorate);
             default -> {
-                QuorateContender other = new QuorateContender(Path.of(parts.get(0)).toAbsolutePath(), basePort, settings);
+                QuorateContender other =
+                        new QuorateContender(Path.of(parts.get(0)).toAbsolutePath(), basePort, settings);
                 yield Boolean.getBoolean("kafkaClient") ? new KafkaPortContender(other) : other;
             }
         };

@@ -211,14 +211,16 @@ final class KafkaClient implements Contender.Client {
 
     /** Waits until a read from the start gets fewer records than this. */
     void awaitFewerThan(long records) throws ExecutionException, InterruptedException {
-        try (KafkaSource source = new KafkaSource(bootstrap, topic, partitions, false, true, true, IsolationLevel.READ_UNCOMMITTED)) {
+        try (KafkaSource source =
+                new KafkaSource(bootstrap, topic, partitions, false, true, true, IsolationLevel.READ_UNCOMMITTED)) {
             await("compaction", () -> source.countPass() < records);
         }
     }
 
     @Override
     public Source reader(boolean follows, boolean discards) {
-        return new KafkaSource(bootstrap, topic, partitions, follows, discards, liveKeys > 0, IsolationLevel.READ_UNCOMMITTED);
+        return new KafkaSource(
+                bootstrap, topic, partitions, follows, discards, liveKeys > 0, IsolationLevel.READ_UNCOMMITTED);
     }
 
     /**

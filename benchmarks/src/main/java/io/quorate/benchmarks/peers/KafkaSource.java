@@ -32,7 +32,13 @@ final class KafkaSource implements Source {
     private long passes;
 
     KafkaSource(
-            List<String> bootstrap, String topic, int partitions, boolean follows, boolean discards, boolean hasHoles, IsolationLevel isolation) {
+            List<String> bootstrap,
+            String topic,
+            int partitions,
+            boolean follows,
+            boolean discards,
+            boolean hasHoles,
+            IsolationLevel isolation) {
         Class<?> deserializer = discards ? ByteBufferDeserializer.class : ByteArrayDeserializer.class;
         this.consumer = new KafkaConsumer<>(Map.of(
                 "bootstrap.servers",

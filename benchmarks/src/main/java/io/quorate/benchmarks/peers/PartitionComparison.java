@@ -136,7 +136,8 @@ public final class PartitionComparison {
         String format =
                 switch (workload.pace()) {
                     case STEADY, SINGLE -> "%,.2f";
-                    case FULL, FANOUT, READ, FAILOVER, SWEEP, CONTEND, COMMIT, INTERVAL, ABORTED, COORDINATOR -> "%,.0f";
+                    case FULL, FANOUT, READ, FAILOVER, SWEEP, CONTEND, COMMIT, INTERVAL, ABORTED, COORDINATOR ->
+                        "%,.0f";
                 };
         return logs.stream()
                 .flatMap(List::stream)

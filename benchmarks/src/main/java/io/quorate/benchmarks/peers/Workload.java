@@ -132,9 +132,12 @@ record Workload(Pace pace, int partitions, int readers, int producers, boolean d
             case CONTEND -> contend(load, kafkas(client), length);
             case COMMIT -> Map.of("commits/s", load.recordsPerSecond(producers, length));
             case INTERVAL ->
-                withAndWithout("idempotent", "in transactions", commits -> commits
-                        ? committedPerSecond(load, kafkas(client), length.dividedBy(4))
-                        : load.recordsPerSecond(IN_FLIGHT, length.dividedBy(4)));
+                withAndWithout(
+                        "idempotent",
+                        "in transactions",
+                        commits -> commits
+                                ? committedPerSecond(load, kafkas(client), length.dividedBy(4))
+                                : load.recordsPerSecond(IN_FLIGHT, length.dividedBy(4)));
             case ABORTED ->
                 withAndWithout("uncommitted", "committed", committed -> kafkas(client)
                         .recordsReadPerSecond(
@@ -151,9 +154,12 @@ record Workload(Pace pace, int partitions, int readers, int producers, boolean d
         double plain = (both.get(0).without() + both.get(1).without()) / 2;
         double transactional = (both.get(0).with() + both.get(1).with()) / 2;
         return Map.of(
-                "records/s " + without, plain,
-                "records/s " + with, transactional,
-                "share kept, %", 100 * transactional / plain);
+                "records/s " + without,
+                plain,
+                "records/s " + with,
+                transactional,
+                "share kept, %",
+                100 * transactional / plain);
     }
 
     private static double committedPerSecond(Load load, KafkaClient client, Duration length)
