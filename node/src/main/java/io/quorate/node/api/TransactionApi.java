@@ -51,7 +51,10 @@ public interface TransactionApi {
             Optional<ProducerEpoch> current,
             Consumer<Result<ProducerEpoch>> answer);
 
-    /** Adds all these partitions or none. The first participant opens the transaction. */
+    /**
+     * Adds all these partitions or none. The first participant opens the transaction. After a commit, that counts only on
+     * the connection that has committed, or on a newer one; see {@link #endClassic}.
+     */
     void enlist(
             String name,
             ProducerEpoch producer,

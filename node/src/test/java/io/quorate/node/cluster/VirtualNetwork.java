@@ -30,6 +30,7 @@ final class VirtualNetwork {
     private Tap tap = (from, message) -> {};
     private ToLongFunction<PeerMessage> delayNanos = message -> DELAY_NANOS;
     private BiPredicate<NodeId, PeerMessage> dropped = (from, message) -> false;
+    private BiPredicate<NodeId, PeerMessage> droppedTo = (to, message) -> false;
     /** Rewrites messages in transit, for example to imitate another release. */
     interface Dialect {
         PeerMessage speak(NodeId from, NodeId to, PeerMessage message);
@@ -52,6 +53,11 @@ final class VirtualNetwork {
         dropped = lost;
     }
 
+    /** Like {@link #drop}, by receiver and content. */
+    void dropTo(BiPredicate<NodeId, PeerMessage> lost) {
+        droppedTo = lost;
+    }
+
     /** Delays the messages that match, so that others overtake them. Replaces the previous rule. */
     void delay(Predicate<PeerMessage> slow, long millis) {
         delayNanos = message -> slow.test(message) ? millis * 1_000_000 : DELAY_NANOS;
@@ -69,8 +75,9 @@ final class VirtualNetwork {
         barred.add(node);
     }
 
-    private boolean isLost(NodeId from, PeerMessage message) {
+    private boolean isLost(NodeId from, NodeId to, PeerMessage message) {
         return dropped.test(from, message)
+                || droppedTo.test(to, message)
                 || (barred.contains(from)
                         && message instanceof PeerMessage.ForGroup sent
                         && sent.groupId() == GroupName.METADATA.groupId()
@@ -139,7 +146,7 @@ final class VirtualNetwork {
             public void send(NodeId to, PeerMessage sent) {
                 PeerMessage message = dialect.speak(self, to, sent);
                 tap.onSend(self, message);
-                if (isConnected(self, to) && !isLost(self, message)) {
+                if (isConnected(self, to) && !isLost(self, to, message)) {
                     Endpoint target = endpoints.get(to);
                     time.plan(delayNanos.applyAsLong(message), () -> {
                         if (isConnected(self, to) && target.equals(endpoints.get(to))) {

@@ -6,6 +6,7 @@ import static io.quorate.internal.v1.TransactionOutcome.TRANSACTION_OUTCOME_TIME
 import io.quorate.internal.v1.CoordinatorAnswer;
 import io.quorate.internal.v1.CoordinatorQuestion;
 import io.quorate.internal.v1.StoredProducer;
+import io.quorate.internal.v1.StoredTransaction;
 import io.quorate.internal.v1.TransactionCommand;
 import io.quorate.internal.v1.TransactionOutcome;
 import io.quorate.internal.v1.TransactionalId;
@@ -31,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the names of one partition of the internal topic, for one term of its leader. Every outcome and every final
@@ -43,20 +45,20 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
     private static final int PAGE_BYTES = 1 << 20;
     private static final int MAX_EXPIRED_AT_ONCE = 1_000;
 
-    /** What this leader knows of an open transaction beyond its state. */
-    private static final class Open {
+    /** What this leader knows of a transaction beyond its state. */
+    private static final class Known {
         final long number;
         final long knownNanos;
-        /** The connection that has last enlisted for it. */
+        /** The connection that has last enlisted for it, or committed it. */
         OptionalLong connection = OptionalLong.empty();
 
-        Open(long number, long knownNanos) {
+        Known(long number, long knownNanos) {
             this.number = number;
             this.knownNanos = knownNanos;
         }
 
-        /** A late end of an earlier transaction was sent before this one began, on a connection that was open then. */
-        boolean mayBeEndedOn(TransactionApi.Connection asking) {
+        /** A late request was sent before the transaction began or committed, on a connection that was open then. */
+        boolean isMeantOn(TransactionApi.Connection asking) {
             return connection.equals(OptionalLong.of(asking.id())) || asking.acceptedNanos() - knownNanos > 0;
         }
     }
@@ -68,7 +70,11 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
     private final TransactionCoordinatorType type;
 
     // These follow the applied state, by name.
-    private final Map<String, Open> open = new LinkedHashMap<>();
+    private final Map<String, Known> open = new LinkedHashMap<>();
+
+    /** The commits of the classic protocol that their producers may still repeat. */
+    private final Map<String, Known> committed = new LinkedHashMap<>();
+
     private final Map<String, Ending> endings = new LinkedHashMap<>();
     /** The names whose Done is on its way into the log. */
     private final Set<String> finishing = new LinkedHashSet<>();
@@ -103,27 +109,29 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
         });
     }
 
-    /** Answers with the number of the transaction. */
+    /**
+     * Answers with the number of the transaction. A late classic request must not open one after a commit: that would time
+     * out, and a producer that repeats the commit would be told of an abort.
+     */
     void enlist(
             String name,
             StoredProducer producer,
             List<Long> participants,
-            OptionalLong connection,
+            Optional<TransactionApi.Connection> classic,
             Consumer<Result<Long>> answer) {
         TransactionCommand.Builder enlist = command(name);
         enlist.getEnlistBuilder().setProducer(producer).addAllParticipants(participants);
-        afterEnding(
-                name,
-                answer,
-                () -> submit(enlist, answer, id -> {
-                    Open known = open.get(name);
-                    if (connection.isPresent()
-                            && known != null
-                            && known.number == id.getOpen().getNumber()) {
-                        known.connection = connection;
-                    }
-                    answer.accept(new Result.Ok<>(id.getOpen().getNumber()));
-                }));
+        afterEnding(name, answer, () -> {
+            Known last = committed.get(name);
+            if (last != null && classic.isPresent() && !last.isMeantOn(classic.get())) {
+                answer.accept(new Result.Refused<>(TransactionRefusals.oldConnection(name)));
+                return;
+            }
+            submit(enlist, answer, id -> {
+                note(open.get(name), id.getOpen(), classic);
+                answer.accept(new Result.Ok<>(id.getOpen().getNumber()));
+            });
+        });
     }
 
     /** @param classic the connection of a producer of the classic protocol */
@@ -134,7 +142,7 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
             Optional<TransactionApi.Connection> classic,
             Consumer<Result<ProducerEpoch>> answer) {
         afterEnding(name, answer, () -> {
-            Open known = open.get(name);
+            Known known = open.get(name);
             TransactionCommand.Builder decide = command(name).setFreshId(freshId());
             decide.getDecideBuilder()
                     .setProducer(producer)
@@ -142,9 +150,18 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
                     .setClassic(classic.isPresent())
                     // Without the number, the command ends nothing and is refused.
                     .setNumber(
-                            known != null && classic.filter(known::mayBeEndedOn).isPresent() ? known.number : 0);
-            submit(decide, answer, id -> answerAfterEnding(name, TransactionRules.nextFor(id, producer), answer));
+                            known != null && classic.filter(known::isMeantOn).isPresent() ? known.number : 0);
+            submit(decide, answer, id -> {
+                note(committed.get(name), id.getLast(), classic);
+                answerAfterEnding(name, TransactionRules.nextFor(id, producer), answer);
+            });
         });
+    }
+
+    private static void note(@Nullable Known known, StoredTransaction meant, Optional<TransactionApi.Connection> classic) {
+        if (classic.isPresent() && known != null && known.number == meant.getNumber()) {
+            known.connection = OptionalLong.of(classic.get().id());
+        }
     }
 
     // ---- questions of participants and operators
@@ -158,7 +175,7 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
                     : TransactionRules.check(id, join.getProducer(), join.getParticipant());
         };
         if (join.getEnlists() && check.get() instanceof Result.Refused) {
-            enlist(name, join.getProducer(), List.of(join.getParticipant()), OptionalLong.empty(), answer);
+            enlist(name, join.getProducer(), List.of(join.getParticipant()), Optional.empty(), answer);
         } else {
             read(check, answer);
         }
@@ -291,12 +308,8 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
 
     private void follow(String name) {
         TransactionalId id = Objects.requireNonNullElse(machine.find(name), TransactionalId.getDefaultInstance());
-        Open known = open.get(name);
-        if (!id.hasOpen()) {
-            open.remove(name);
-        } else if (known == null || known.number != id.getOpen().getNumber()) {
-            open.put(name, new Open(id.getOpen().getNumber(), loop.clock().nanoTime()));
-        }
+        follow(open, name, id.hasOpen(), id.getOpen());
+        follow(committed, name, TransactionRules.hasCommittedInItsEpoch(id), id.getLast());
         Ending ending = endings.get(name);
         if (!TransactionRules.isEnding(id)) {
             endings.remove(name);
@@ -304,6 +317,15 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
             ending = new Ending(loop, type.participants(), id.getLast());
             endings.put(name, ending);
             ending.start();
+        }
+    }
+
+    private void follow(Map<String, Known> all, String name, boolean belongs, StoredTransaction transaction) {
+        Known known = all.get(name);
+        if (!belongs) {
+            all.remove(name);
+        } else if (known == null || known.number != transaction.getNumber()) {
+            all.put(name, new Known(transaction.getNumber(), loop.clock().nanoTime()));
         }
     }
 
@@ -326,7 +348,7 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
     }
 
     /** A wrong clock aborts nothing: the time has passed by this leader's monotonic clock, or by every wall clock. */
-    private boolean isOverdue(TransactionalId id, Open known, long earliestMillis) {
+    private boolean isOverdue(TransactionalId id, Known known, long earliestMillis) {
         return loop.clock().nanoTime() - known.knownNanos >= TimeUnit.MILLISECONDS.toNanos(id.getTimeoutMs())
                 || (id.getOpen().getTimeSure() && earliestMillis - id.getOpen().getBeganMs() >= id.getTimeoutMs());
     }

@@ -46,6 +46,13 @@ final class TransactionRules {
         return !id.hasOpen() && !isEnding(id);
     }
 
+    /** Whether the last request that has changed the name is a classic commit. */
+    static boolean hasCommittedInItsEpoch(TransactionalId id) {
+        return !id.hasOpen()
+                && id.getLast().getOutcome() == TRANSACTION_OUTCOME_COMMITTED
+                && isHeldBy(id, id.getLast().getProducer());
+    }
+
     private static boolean isHeldBy(TransactionalId id, StoredProducer producer) {
         return !id.getBroken() && id.getProducer().equals(producer);
     }

@@ -38,7 +38,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -187,7 +186,7 @@ public final class Transactions implements TransactionApi {
                         name,
                         TransactionRules.stored(producer),
                         List.copyOf(groupIds),
-                        OptionalLong.of(connection.id()),
+                        Optional.of(connection),
                         number -> answer.accept(number.map(opened -> true))));
     }
 
