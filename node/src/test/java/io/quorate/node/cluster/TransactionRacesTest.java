@@ -13,9 +13,9 @@ import io.quorate.node.api.TransactionApi.Connection;
 import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.VirtualCluster.Answer;
 import io.quorate.node.cluster.transaction.Transactions;
-import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.replication.transaction.TransactionCoordinators;
 import io.quorate.node.replication.transaction.TransactionEnd;
+import io.quorate.node.seam.PeerMessage;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -88,9 +88,8 @@ class TransactionRacesTest {
         writer.write(orders, "a=1");
         long groupId = VirtualCluster.marks(cluster.leader(orders), orders).groupId();
         VirtualNode coordinator = writer.coordinator();
-        TransactionCoordinators itself = ((Transactions)
-                        VirtualCluster.valueOf(coordinator.api().transactions()))
-                .coordinators();
+        TransactionCoordinators itself =
+                ((Transactions) VirtualCluster.valueOf(coordinator.api().transactions())).coordinators();
         Answer<Long> joined = new Answer<>();
         Answer<Optional<TransactionEnd>> outcome = new Answer<>();
 

@@ -41,6 +41,7 @@ public final class SimulatedNetwork {
 
     private static final int RECONNECT_MILLIS_MAX = 150;
     private static final int SILENCE_NOTICED_MILLIS_MAX = 3_000;
+    private static final int LATE_EXCHANGE_MILLIS_MAX = 400;
 
     private final VirtualTime time;
     private final Prng prng;
@@ -64,6 +65,7 @@ public final class SimulatedNetwork {
     private final Traffic[] sentBy;
     private final long calmNanos;
 
+    private int lateExchangePermille;
     private boolean faulty = true;
     private long sent;
     private int processesStarted;
@@ -136,6 +138,11 @@ public final class SimulatedNetwork {
     /** Flips a bit in the next frame that arrives in one direction. The positive {@code where} picks the bit. */
     public void flip(int from, int to, long where) {
         nextFlip[from][to] = where;
+    }
+
+    /** Delays this share of the questions and answers between nodes, or a copy of them. Raft's messages pass as before. */
+    public void delayExchanges(int permille) {
+        lateExchangePermille = permille;
     }
 
     private void widenAll() {
@@ -280,18 +287,23 @@ public final class SimulatedNetwork {
         if (bytes.length - FrameHeader.BYTES > largestBytes[from][to]) {
             return;
         }
-        transmit(from, to, bytes);
+        if (lateExchangePermille > 0 && message instanceof PeerMessage.Exchange && happens(lateExchangePermille)) {
+            transmit(from, to, bytes, true, LATE_EXCHANGE_MILLIS_MAX);
+            if (prng.nextInt(2) == 0) {
+                return;
+            }
+        }
+        transmit(from, to, bytes, happens(options.latePermille()), options.lateMillisMax());
         if (happens(options.duplicatePermille())) {
-            transmit(from, to, bytes);
+            transmit(from, to, bytes, happens(options.latePermille()), options.lateMillisMax());
         }
     }
 
-    private void transmit(int from, int to, byte[] bytes) {
-        boolean late = happens(options.latePermille());
+    private void transmit(int from, int to, byte[] bytes, boolean late, int lateMillisMax) {
         long arrival = time.nowNanos()
                 + latencyNanos()
                 + slowedNanos[from][to]
-                + (late ? millis(1 + prng.nextInt(options.lateMillisMax())) : 0);
+                + (late ? millis(1 + prng.nextInt(lateMillisMax)) : 0);
         if (!late && !(faulty && options.reorders())) {
             arrival = Math.max(arrival, lastArrivalNanos[from][to]);
             lastArrivalNanos[from][to] = arrival;

@@ -80,6 +80,7 @@ public final class Simulation {
     private static final long USER_SALT = 0x5573657273L;
     private static final long TABLE_SALT = 0x5461626C65L;
     private static final long TRANSACTION_SALT = 0x436F6D6D6974L;
+    private static final int LATE_EXCHANGE_PERMILLE = 120;
     private static final long PLOT_SALT = 0x506C6F744FL;
     private static final long EARLIER_SALT = 0x4561726C696572L;
     private static final int DISK_CHECK_ONE_IN = 64;
@@ -203,6 +204,10 @@ public final class Simulation {
                 ? Optional.of(new TransactionClients(nodes, workload, clients, consumers.isEmpty(), transactionPrng))
                 : Optional.empty();
         transactions.ifPresent(workload::add);
+        if (scenario.hasTransactions() && !scenario.reductions().contains(Reduction.NO_LATE_MESSAGES)) {
+            // Ends and the answers of coordinators are few, so the usual faults would rarely let one overtake another.
+            network.delayExchanges(LATE_EXCHANGE_PERMILLE * transactionPrng.nextInt(3));
+        }
         Prng lingerPrng = new Prng(scenario.seed() ^ LINGER_SALT);
         if (lingerPrng.nextInt(LINGERERS_IN_ONE_RUN_OF) == 0
                 && !scenario.reductions().contains(Reduction.NO_PLAIN_WRITERS)) {

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends some batches of a transaction to one partition, all at once, and repeats those that are not acknowledged. */
 final class Appends {
-    private static final int GIVES_UP_ONE_IN = 25;
+    private static final int GIVES_UP_ONE_IN = 20;
+    private static final int IMPATIENCE_MILLIS_MAX = 10;
 
     private final TopicPartition partition;
     private final TransactionRef transaction;
@@ -62,6 +63,14 @@ final class Appends {
                                 api -> append(port, api, batches),
                                 refusal -> onRefused(port, refusal)),
                         () -> retry(port, prng.nextInt(3) == 0 ? 0 : port.nodeId()));
+        if (prng.nextInt(GIVES_UP_ONE_IN) == 0) {
+            // The abort then races with the partition's question to the coordinator.
+            clients.after(prng.nextInt(IMPATIENCE_MILLIS_MAX), "writer-gives-up", () -> {
+                if (port == current) {
+                    end(false);
+                }
+            });
+        }
     }
 
     /** On the node's loop. */

@@ -11,6 +11,8 @@ import io.quorate.raft.Prng;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.workload.ClientPort;
 import io.quorate.sim.workload.Clients;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,10 @@ final class Line {
     private final Clients clients;
     private final Mishaps mishaps;
     private final Prng prng;
+
+    /** Copies of earlier requests. Each arrives right after the answer to a later one. */
+    private final List<Runnable> held = new ArrayList<>();
+
     private @Nullable Accepted accepted;
     private int hintedNode;
 
@@ -67,7 +73,7 @@ final class Line {
                 return;
             }
             ClientPort port = over.port();
-            mishaps.send(
+            mishaps.sendOrHold(
                     port,
                     () -> port.<T>ask(
                             action,
@@ -76,7 +82,8 @@ final class Line {
                     () -> ifFirst(mine, () -> {
                         isRepeated = true;
                         reconnect(prng.nextInt(3) == 0 ? 0 : port.nodeId());
-                    }));
+                    }),
+                    held);
         }
 
         /** A client of Kafka waits for the answer to ApiVersions before it sends anything else. */
@@ -101,6 +108,9 @@ final class Line {
 
         private void onAnswer(Result<T> result) {
             if (!(result instanceof Result.Refused<T> refused) || !mayPass(refused.refusal())) {
+                if (!held.isEmpty() && prng.nextInt(2) == 0) {
+                    held.remove(0).run();
+                }
                 answer.accept(result, isRepeated);
                 return;
             }

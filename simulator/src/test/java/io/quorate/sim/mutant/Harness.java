@@ -18,6 +18,12 @@ enum Harness {
     CONSUMERS(SeedRun.WithConsumerGroups.class, Invariant.values()),
     /** Whole clusters, each with a compacted topic. */
     COMPACTION(SeedRun.WithCompaction.class, Invariant.values()),
+    /** Whole clusters, each with transactions. */
+    TRANSACTIONS(SeedRun.WithTransactions.class, Invariant.values()),
+
+    /** Whole clusters, each with transactions on a compacted topic. */
+    COMPACTED_TRANSACTIONS(SeedRun.WithCompactedTransactions.class, Invariant.values()),
+
     /** Clusters with compacted topics and an operator, who also recovers and restores them. */
     OPERATOR(SeedRun.WithOperator.class, Invariant.values()),
     /** Clusters with transactions and that operator. */

@@ -19,9 +19,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Hunts all mutants. That takes long, so it runs only on request. Two bugs have no mutant, because random runs hardly
- * ever meet them: {@code LeaderTest} has a leader that sends entries from its disk which have left its log, and
- * {@code ConditionalAppendTest} one that reports a conflict before a majority has confirmed it.
+ * Hunts all mutants. That takes long, so it runs only on request. Some bugs have no mutant, because random runs hardly
+ * ever meet them. These tests show them instead:
+ *
+ * <ul>
+ *   <li>{@code LeaderTest}: a leader sends entries from its disk which have left its log
+ *   <li>{@code ConditionalAppendTest}: a leader reports a conflict before a majority has confirmed it
+ *   <li>{@code TransactionRacesTest}: a coordinator answers a participant in that way, or takes a new partition for a
+ *       deleted one
+ *   <li>{@code StagedOffsetsTest}: a new coordinator takes offsets from a connection that is older than its term
+ * </ul>
  *
  * <pre>
  *   -Dmutants=all                 or a list of ids, separated by commas

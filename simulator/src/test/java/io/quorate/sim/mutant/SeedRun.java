@@ -59,6 +59,24 @@ public final class SeedRun implements LongFunction<String> {
         }
     }
 
+    /** Gives every seed transactions. */
+    public static final class WithTransactions implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(
+                    () -> Simulation.run(Scenario.ofSeed(seed, Plot.NONE).withTransactions(true), new Timeline(false)));
+        }
+    }
+
+    /** Gives every seed transactions on a compacted topic. */
+    public static final class WithCompactedTransactions implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            Scenario compacted = Scenario.ofSeed(seed, Plot.NONE).withCompaction(true);
+            return outcomeOf(() -> Simulation.run(compacted.withTransactions(true), new Timeline(false)));
+        }
+    }
+
     /** Runs an {@link OperatorRun} with compacted topics. */
     public static final class WithOperator implements LongFunction<String> {
         @Override

@@ -149,8 +149,7 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
                     .setOutcome(outcome)
                     .setClassic(classic.isPresent())
                     // Without the number, the command ends nothing and is refused.
-                    .setNumber(
-                            known != null && classic.filter(known::isMeantOn).isPresent() ? known.number : 0);
+                    .setNumber(known != null && classic.filter(known::isMeantOn).isPresent() ? known.number : 0);
             submit(decide, answer, id -> {
                 note(committed.get(name), id.getLast(), classic);
                 answerAfterEnding(name, TransactionRules.nextFor(id, producer), answer);
@@ -158,7 +157,8 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
         });
     }
 
-    private static void note(@Nullable Known known, StoredTransaction meant, Optional<TransactionApi.Connection> classic) {
+    private static void note(
+            @Nullable Known known, StoredTransaction meant, Optional<TransactionApi.Connection> classic) {
         if (classic.isPresent() && known != null && known.number == meant.getNumber()) {
             known.connection = OptionalLong.of(classic.get().id());
         }
