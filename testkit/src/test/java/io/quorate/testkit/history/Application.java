@@ -9,17 +9,22 @@ import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Kind;
+import io.quorate.client.ReadConsistency;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.codec.RecordCodec;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.ConsumerConfig.CommitMode;
 import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.IdempotentHandler;
+import io.quorate.client.transaction.Transaction;
+import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.testkit.history.Setup.Habit;
 import io.quorate.testkit.history.Setup.Style;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -34,6 +39,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class Application {
     /** The topic to which handlers send their records on. It refuses the large ones. */
     static final String OUTPUT = "output";
+
+    /** The topic in which transactions name each record of their input. */
+    static final String COPIES = "copies";
+
+    /** A handler that blocks for long loses its transaction. */
+    private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(2);
 
     enum Ending {
         STOP,
@@ -61,6 +72,7 @@ final class Application {
     private final Semaphore finished = new Semaphore(0);
     private final QuorateClient client;
     private final GroupConsumer member;
+    private final Optional<TransactionalProducer> copier;
     private final List<CompletableFuture<Void>> threads = new ArrayList<>();
     /** The record that counts this down to 0 fails. */
     private final AtomicInteger untilMishap = new AtomicInteger();
@@ -82,6 +94,9 @@ final class Application {
                 }));
         this.client = QuorateClient.connect(cluster);
         try {
+            this.copier = Optional.of(UUID.randomUUID().toString())
+                    .filter(id -> group.transacts())
+                    .map(id -> client.transactionalProducer(id, ProducerConfig.DEFAULT, TRANSACTION_TIMEOUT));
             this.member = client.consumer(group.name(), topics, setup.config());
         } catch (RuntimeException e) {
             client.close();
@@ -96,7 +111,7 @@ final class Application {
                 member) {
             while (!ending) {
                 try {
-                    consume();
+                    copier.ifPresentOrElse(this::copy, this::consume);
                 } catch (Mishap mishap) {
                     if (setup.style() == Style.POLL || !setup.has(Habit.RUNS_AGAIN) || interrupted) {
                         return;
@@ -126,6 +141,40 @@ final class Application {
         }
     }
 
+    private void copy(TransactionalProducer producer) {
+        if (setup.style() == Style.RUN) {
+            member.run(record -> transact(producer, transaction -> copyAll(List.of(record), transaction)));
+        } else if (setup.style() == Style.RUN_BATCHES) {
+            member.runBatches(records -> transact(producer, transaction -> copyAll(records, transaction)));
+        } else if (setup.has(Habit.POLLS_IN_TRANSACTION)) {
+            transact(producer, transaction -> {
+                copyAll(member.poll(Duration.ofMillis(20)), transaction);
+                copyAll(member.poll(Duration.ofMillis(20)), transaction);
+            });
+        } else {
+            List<ConsumedRecord> records = member.poll(Duration.ofMillis(20));
+            transact(producer, transaction -> copyAll(records, transaction));
+        }
+    }
+
+    private void transact(TransactionalProducer producer, TransactionalProducer.Work<RuntimeException> work) {
+        try {
+            producer.transact(member, work);
+        } catch (QuorateException aborted) {
+            if (!aborted.isTransient()) {
+                throw aborted;
+            }
+        }
+    }
+
+    private void copyAll(List<ConsumedRecord> records, Transaction transaction) {
+        for (ConsumedRecord record : records) {
+            receive(record);
+            transaction.send(COPIES, RecordCodec.TEXT.encode(Long.toString(record.groupId()), Long.toString(record.offset())));
+            apply(List.of(record));
+        }
+    }
+
     private Producer openOutput() {
         return client.producer(OUTPUT, ProducerConfig.DEFAULT.withStopAtFailure(setup.has(Habit.STOPS_AT_FAILURE)));
     }
@@ -151,6 +200,10 @@ final class Application {
 
     private void receive(ConsumedRecord record) {
         ledger.require(Contents.areIntact(record), record, "came to the handler with other bytes than the log has");
+        ledger.require(
+                setup.config().consistency() == ReadConsistency.READ_UNCOMMITTED
+                        || !ledger.isAborted(record.groupId(), record.offset()),
+                record, "is of an aborted transaction");
         ledger.require(!interrupted || !polling.equals(Thread.currentThread()), record, "came after an interrupt");
         if (setup.has(Habit.CHANGES_ARRAYS)) {
             Contents.scramble(record);

@@ -15,18 +15,26 @@ record Group(
         Ledger ledger,
         Optional<Database> database,
         List<Application> applications) {
+    private static final String TRANSACTIONAL = "transactional";
+
     static List<Group> ofEachKind() {
         Ledger once = new Ledger("exactly-once", false);
         return List.of(
                 of("from-zero", () -> Position.offset(0), false),
                 of("from-latest", Position::latest, true),
                 of("from-now", () -> Position.since(Instant.now()), true),
+                of(TRANSACTIONAL, () -> Position.offset(0), false),
                 new Group(
                         "exactly-once",
                         () -> Position.offset(0),
                         once,
                         Optional.of(new Database(once)),
                         new ArrayList<>()));
+    }
+
+    /** Whether its members copy each record, and commit its offset in the same transaction. */
+    boolean transacts() {
+        return name.equals(TRANSACTIONAL);
     }
 
     private static Group of(String name, Supplier<Position> start, boolean skipsThePast) {

@@ -3,10 +3,13 @@ package io.quorate.testkit.history;
 
 import static io.quorate.testkit.history.Await.holdsWithin;
 import static io.quorate.testkit.history.Setup.DEAD;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.Admin.TopicInfo;
+import io.quorate.client.AppendResult;
 import io.quorate.client.LogRecord;
 import io.quorate.client.PartitionWriter;
 import io.quorate.client.ProducerConfig;
@@ -21,22 +24,25 @@ import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.DeadLetter;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
 import io.quorate.testkit.history.Application.Ending;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
 /**
- * Random events in the life of four groups that read the same two topics. The seed decides the events; the threads of
+ * Random events in the life of five groups that read the same two topics. The seed decides the events; the threads of
  * the machine decide how they interleave.
  */
 final class History implements AutoCloseable {
@@ -52,6 +58,12 @@ final class History implements AutoCloseable {
             .withSetting("compaction", "on")
             .withSetting("segment.ms", "200")
             .withSetting("min.cleanable.dirty.ratio", "0");
+
+    private enum Appending {
+        PLAIN,
+        COMMITTED,
+        ABORTED
+    }
 
     private final SplittableRandom random;
 
@@ -83,6 +95,7 @@ final class History implements AutoCloseable {
 
     void play() {
         operator.admin().createTopic(DEAD, 1, 0);
+        operator.admin().createTopic(Application.COPIES, 1, 0);
         operator.admin().createTopic(Application.OUTPUT, 1, 0, limit(Contents.SMALL_LIMIT));
         if (random.nextBoolean()) {
             changeLimitOfLetters();
@@ -110,6 +123,28 @@ final class History implements AutoCloseable {
                             Duration.ofMinutes(1), () -> check(group).stream().allMatch(this::isAtEnd)),
                     () -> group.name() + " does not reach the end: " + check(group));
         }
+        endAll();
+        groups.stream().filter(Group::transacts).forEach(this::checkCopies);
+    }
+
+    /** Each record that the group has committed must have exactly one copy. */
+    private void checkCopies(Group group) {
+        assertTrue(
+                holdsWithin(Duration.ofMinutes(1), () -> operator.transactions().listUnfinished().isEmpty()),
+                "a transaction does not end");
+        Map<Long, List<Integer>> copies = new TreeMap<>();
+        groupIds.values().forEach(groupId -> copies.put(groupId, new ArrayList<>()));
+        try (Reader reader = operator.reader(Application.COPIES, 0, ReaderConfig.fromStart())) {
+            while (!reader.isFinished()) {
+                for (ReceivedRecord copy : reader.poll(Duration.ofSeconds(1))) {
+                    // Those of a deleted topic have no offsets that could keep them single.
+                    copies.getOrDefault(Long.valueOf(new String(copy.key().orElseThrow(), UTF_8)), new ArrayList<>())
+                            .add(Integer.valueOf(new String(copy.value(), UTF_8)));
+                }
+            }
+        }
+        group.ledger().onCopies(copies);
+        check(group);
     }
 
     private boolean getsHoles() {
@@ -119,11 +154,16 @@ final class History implements AutoCloseable {
 
     private boolean hasHoles() {
         try (Reader reader = operator.reader(LASTING, 0, ReaderConfig.fromStart())) {
-            long withoutHoles = reader.position();
+            long groupId = requireNonNull(groupIds.get(new TopicPartition(LASTING, 0)));
+            long first = reader.position();
+            long withoutHoles = first;
             while (!reader.isFinished()) {
                 withoutHoles += reader.poll(Duration.ofSeconds(1)).size();
             }
-            return withoutHoles < reader.position();
+            long aborted = LongStream.range(first, reader.position())
+                    .filter(offset -> groups.get(0).ledger().isAborted(groupId, offset))
+                    .count();
+            return withoutHoles + aborted < reader.position();
         }
     }
 
@@ -259,23 +299,49 @@ final class History implements AutoCloseable {
     }
 
     private void append() {
-        for (TopicPartition partition : List.copyOf(ends.keySet())) {
+        Map<TopicPartition, List<LogRecord>> news = new TreeMap<>();
+        ends.forEach((partition, end) -> {
             if (random.nextInt(3) > 0) {
                 long groupId = requireNonNull(groupIds.get(partition));
-                long end = ends.get(partition);
-                List<LogRecord> records = LongStream.range(end, end + 1 + random.nextInt(12))
-                        .mapToObj(offset -> isCompacted(partition.topic())
-                                ? Contents.inCompactedTopic(groupId, offset)
-                                : Contents.at(groupId, offset))
-                        .toList();
+                news.put(
+                        partition,
+                        LongStream.range(end, end + 1 + random.nextInt(12))
+                                .mapToObj(offset -> isCompacted(partition.topic())
+                                        ? Contents.inCompactedTopic(groupId, offset)
+                                        : Contents.at(groupId, offset))
+                                .toList());
+            }
+        });
+        Appending how = oneOf(List.of(Appending.PLAIN, Appending.PLAIN, Appending.COMMITTED, Appending.ABORTED));
+        if (how == Appending.PLAIN) {
+            news.forEach((partition, records) -> {
                 try (PartitionWriter writer =
                         operator.writer(partition.topic(), partition.partition(), ProducerConfig.DEFAULT)) {
                     writer.append(records).join();
                 }
-                ends.merge(partition, (long) records.size(), Long::sum);
-            }
+            });
+        } else {
+            appendInTransaction(news, how == Appending.ABORTED);
         }
-        story.add("records are appended: " + ends);
+        news.forEach((partition, records) -> ends.merge(partition, (long) records.size(), Long::sum));
+        story.add("records are appended, " + how + ": " + ends);
+    }
+
+    private void appendInTransaction(Map<TopicPartition, List<LogRecord>> news, boolean aborts) {
+        try (TransactionalProducer producer = operator.transactionalProducer("operator")) {
+            producer.transact(transaction -> {
+                IdentityHashMap<CompletableFuture<AppendResult>, Long> sent = new IdentityHashMap<>();
+                news.forEach((partition, records) -> records.forEach(record -> sent.put(
+                        transaction.send(partition.topic(), partition.partition(), record), groupIds.get(partition))));
+                if (aborts) {
+                    sent.forEach((result, groupId) ->
+                            groups.forEach(group -> group.ledger().onAborted(groupId, result.join().offset())));
+                    throw new Application.Mishap();
+                }
+            });
+        } catch (Application.Mishap aborted) {
+            assertEquals(List.of(), List.of(aborted.getSuppressed()), "the abort has failed");
+        }
     }
 
     private void create(String topic) {

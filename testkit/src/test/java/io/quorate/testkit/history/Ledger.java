@@ -30,6 +30,7 @@ final class Ledger {
     private final Map<Long, BitSet> processed = new HashMap<>();
 
     private final Map<Long, BitSet> appliedOnce = new HashMap<>();
+    private final Map<Long, BitSet> aborted = new HashMap<>();
     /** The records that have failed by a fault of their own. Only these may be given up before they expire. */
     private final Map<Long, BitSet> failed = new HashMap<>();
     /** A handler cannot throw these, since its policy would catch them. */
@@ -106,6 +107,26 @@ final class Ledger {
         of(processed, groupId).set((int) letter.offset());
     }
 
+    /** Only a member that reads uncommitted may get this record. */
+    synchronized void onAborted(long groupId, long offset) {
+        of(aborted, groupId).set((int) offset);
+    }
+
+    synchronized boolean isAborted(long groupId, long offset) {
+        return of(aborted, groupId).get((int) offset);
+    }
+
+    /** From now on only these records count as processed. By group id, each offset as often as it has a committed copy. */
+    synchronized void onCopies(Map<Long, List<Integer>> copies) {
+        processed.clear();
+        copies.forEach((groupId, offsets) -> offsets.forEach(offset -> {
+            if (of(processed, groupId).get(offset)) {
+                violations.add("record " + offset + " of the partition with id " + groupId + " was copied twice");
+            }
+            of(processed, groupId).set(offset);
+        }));
+    }
+
     synchronized void onGap(Gap gap) {
         gaps.add(gap);
     }
@@ -157,6 +178,7 @@ final class Ledger {
 
     private boolean isAccountedFor(Checkpoint place, long offset) {
         return of(processed, place.groupId()).get((int) offset)
+                || isAborted(place.groupId(), offset)
                 || (compacted.contains(place.partition().topic()) && Contents.isReplaceable(offset))
                 || gaps.stream()
                         .anyMatch(gap -> gap.partition().equals(place.partition())

@@ -41,7 +41,9 @@ record Setup(ConsumerConfig config, Style style, Set<Habit> habits) {
         /** The producer of its output stops at a failure. */
         STOPS_AT_FAILURE,
         /** The handler of {@code run} sends each record on, and waits for the acknowledgement. */
-        AWAITS_OUTPUT
+        AWAITS_OUTPUT,
+        /** A polling loop with transactions polls twice within each. */
+        POLLS_IN_TRANSACTION
     }
 
     private static final PartitionListener COMMITS_WHEN_REVOKED = new PartitionListener() {
@@ -53,7 +55,7 @@ record Setup(ConsumerConfig config, Style style, Set<Habit> habits) {
 
     /** A member that nothing keeps from reading to the end. */
     static Setup healthy(Group group) {
-        return new Setup(basis(group), Style.RUN, Set.of());
+        return new Setup(basis(group), group.transacts() ? Style.RUN_BATCHES : Style.RUN, Set.of());
     }
 
     private static ConsumerConfig basis(Group group) {
@@ -68,10 +70,10 @@ record Setup(ConsumerConfig config, Style style, Set<Habit> habits) {
         Style style = oneOf(
                 random,
                 Style.RUN,
-                Style.RUN,
-                Style.RUN,
-                Style.RUN_PRODUCING,
-                Style.RUN_PRODUCING,
+                group.transacts() ? Style.POLL : Style.RUN,
+                group.transacts() ? Style.RUN_BATCHES : Style.RUN,
+                group.transacts() ? Style.POLL : Style.RUN_PRODUCING,
+                group.transacts() ? Style.POLL : Style.RUN_PRODUCING,
                 Style.RUN_BATCHES,
                 Style.POLL);
         ConsumerConfig config = withFreshness(random, basis(group))
@@ -84,7 +86,7 @@ record Setup(ConsumerConfig config, Style style, Set<Habit> habits) {
         if (group.database().isPresent() && (random.nextInt(3) > 0 || style == Style.RUN_PRODUCING)) {
             config = config.withCheckpoints(group.database().get());
         }
-        if (style.takesSingleRecords()) {
+        if (style.takesSingleRecords() && !group.transacts()) {
             config = config.withParallelism(oneOf(random, 1, 4));
             config = policy(random, group).map(config::withFailurePolicy).orElse(config);
         }
@@ -98,7 +100,7 @@ record Setup(ConsumerConfig config, Style style, Set<Habit> habits) {
         ConsumerConfig fresh = level == ReadConsistency.BOUNDED
                 ? config.withMaxStaleness(Duration.ofMillis(oneOf(random, 500, 5_000)))
                 : config.withConsistency(level);
-        return level != ReadConsistency.LEADER && random.nextBoolean()
+        return level != ReadConsistency.LEADER && level != ReadConsistency.READ_UNCOMMITTED && random.nextBoolean()
                 ? fresh.withPreferredNode(1 + random.nextInt(3))
                 : fresh;
     }
