@@ -7,6 +7,9 @@ import io.quorate.client.ClientConfig;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ReaderConfig;
+import io.quorate.client.ReceivedRecord;
+import io.quorate.client.TopicReader;
 import io.quorate.client.codec.RecordCodec;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.Consumer;
@@ -18,8 +21,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -91,6 +97,35 @@ public final class Bank {
         } finally {
             threads.shutdown();
         }
+        postInTransactions(client, client.admin().createTopic(name + "-journal", 2, 0).name(), out);
+    }
+
+    /** Posts the same two transfers, between accounts in different partitions. */
+    private static void postInTransactions(QuorateClient client, String topic, PrintStream out) {
+        try (Journal journal = new Journal(client, topic, "bob"::equals)) {
+            for (String payee : List.of("bob", "nobody")) {
+                try {
+                    journal.post(new Transfer(UUID.randomUUID(), "alice", payee, 20));
+                } catch (Journal.RefusedException refused) {
+                    out.println("aborted: " + refused.getMessage());
+                }
+            }
+        }
+        bookingsIn(client, topic).forEach((partition, bookings) -> bookings.forEach(booking ->
+                out.println("journal, partition " + partition + ": " + booking.account() + " " + booking.cents())));
+    }
+
+    /** The committed bookings, by partition. */
+    static Map<Integer, List<Booking>> bookingsIn(QuorateClient client, String topic) {
+        Map<Integer, List<Booking>> bookings = new TreeMap<>();
+        try (TopicReader reader = client.reader(topic, ReaderConfig.fromStart())) {
+            while (!reader.isFinished()) {
+                for (ReceivedRecord record : reader.poll(Duration.ofMillis(100))) {
+                    bookings.computeIfAbsent(record.partition(), first -> new ArrayList<>()).add(Booking.of(record));
+                }
+            }
+        }
+        return bookings;
     }
 
     /** Orders a transfer to an account that accepts money, and one to an account that does not. A poison record is first. */

@@ -8,6 +8,8 @@
  *
  * topic of orders ─► TransferSaga ─┬─► commands, and then the topic of outcomes
  *                                  └─► topic of dead letters
+ *
+ * transfer ─► Journal ─► two partitions of a topic, in one transaction
  * </pre>
  *
  * <p>Read the classes in this order. {@link io.quorate.examples.bank.Bank} runs them together.

@@ -13,6 +13,7 @@ import io.quorate.client.PartitionWriter;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
@@ -278,6 +279,36 @@ class BankTest {
     }
 
     @Test
+    @DisplayName("books both sides of a transfer in their partitions or neither, through a dead leader and a successor")
+    void journal(TestCluster cluster) throws Exception {
+        String topic = "two-partitions";
+        cluster.createTopic(topic, 2);
+        Transfer toBob = transfer("bob", 20);
+        Predicate<String> afterDebit = payee -> {
+            if (payee.equals("bob")) {
+                cluster.leader(topic, 1).kill();
+            } else if (payee.equals("carol")) {
+                new Journal(client, topic, any -> true).close();
+            }
+            return !payee.equals("closed");
+        };
+
+        try (Journal journal = new Journal(client, topic, afterDebit)) {
+            assertThrows(Journal.RefusedException.class, () -> journal.post(transfer("closed", 1)));
+            journal.post(toBob);
+            assertEquals(
+                    QuorateException.Kind.PRODUCER_FENCED,
+                    assertThrows(QuorateException.class, () -> journal.post(transfer("carol", 300))).kind());
+        }
+
+        assertEquals(
+                Map.of(
+                        0, List.of(new Booking(toBob.idOf("credit"), "bob", 20)),
+                        1, List.of(new Booking(toBob.idOf("debit"), "alice", -20))),
+                Bank.bookingsIn(client, topic));
+    }
+
+    @Test
     @DisplayName("runs as a whole")
     void whole() throws Exception {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
@@ -293,7 +324,10 @@ class BankTest {
                         "notice to alice: -30 cents",
                         "dead letter: .*the value of record 0 .* cannot be decoded.*a transfer has 4 fields.*",
                         "transfer 20 to bob: COMPLETED, Balance.cents=50, nextOffset=4, .*",
-                        "transfer 20 to nobody: REFUNDED, Balance.cents=50, nextOffset=6, .*"),
+                        "transfer 20 to nobody: REFUNDED, Balance.cents=50, nextOffset=6, .*",
+                        "aborted: nobody accepts no money",
+                        "journal, partition 0: bob 20",
+                        "journal, partition 1: alice -20"),
                 printed.toString(UTF_8).lines().toList());
     }
 
@@ -302,7 +336,11 @@ class BankTest {
     }
 
     private static LogRecord order(String payee, long cents) {
-        return new Transfer(UUID.randomUUID(), "alice", payee, cents).toRecord();
+        return transfer(payee, cents).toRecord();
+    }
+
+    private static Transfer transfer(String payee, long cents) {
+        return new Transfer(UUID.randomUUID(), "alice", payee, cents);
     }
 
     private Map<String, Long> balances() {
