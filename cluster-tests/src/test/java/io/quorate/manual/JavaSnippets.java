@@ -25,6 +25,7 @@ final class JavaSnippets {
             import io.quorate.client.consumer.*;
             import io.quorate.client.flow.*;
             import io.quorate.client.security.*;
+            import io.quorate.client.transaction.*;
             import io.quorate.testkit.*;
             import java.nio.file.Path;
             import java.time.*;

@@ -97,7 +97,8 @@ public final class Bank {
         } finally {
             threads.shutdown();
         }
-        postInTransactions(client, client.admin().createTopic(name + "-journal", 2, 0).name(), out);
+        postInTransactions(
+                client, client.admin().createTopic(name + "-journal", 2, 0).name(), out);
     }
 
     /** Posts the same two transfers, between accounts in different partitions. */
@@ -111,8 +112,9 @@ public final class Bank {
                 }
             }
         }
-        bookingsIn(client, topic).forEach((partition, bookings) -> bookings.forEach(booking ->
-                out.println("journal, partition " + partition + ": " + booking.account() + " " + booking.cents())));
+        bookingsIn(client, topic)
+                .forEach((partition, bookings) -> bookings.forEach(booking -> out.println(
+                        "journal, partition " + partition + ": " + booking.account() + " " + booking.cents())));
     }
 
     /** The committed bookings, by partition. */
@@ -121,7 +123,8 @@ public final class Bank {
         try (TopicReader reader = client.reader(topic, ReaderConfig.fromStart())) {
             while (!reader.isFinished()) {
                 for (ReceivedRecord record : reader.poll(Duration.ofMillis(100))) {
-                    bookings.computeIfAbsent(record.partition(), first -> new ArrayList<>()).add(Booking.of(record));
+                    bookings.computeIfAbsent(record.partition(), first -> new ArrayList<>())
+                            .add(Booking.of(record));
                 }
             }
         }

@@ -298,7 +298,8 @@ class BankTest {
             journal.post(toBob);
             assertEquals(
                     QuorateException.Kind.PRODUCER_FENCED,
-                    assertThrows(QuorateException.class, () -> journal.post(transfer("carol", 300))).kind());
+                    assertThrows(QuorateException.class, () -> journal.post(transfer("carol", 300)))
+                            .kind());
         }
 
         assertEquals(

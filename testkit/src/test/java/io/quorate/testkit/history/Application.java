@@ -170,7 +170,8 @@ final class Application {
     private void copyAll(List<ConsumedRecord> records, Transaction transaction) {
         for (ConsumedRecord record : records) {
             receive(record);
-            transaction.send(COPIES, RecordCodec.TEXT.encode(Long.toString(record.groupId()), Long.toString(record.offset())));
+            transaction.send(
+                    COPIES, RecordCodec.TEXT.encode(Long.toString(record.groupId()), Long.toString(record.offset())));
             apply(List.of(record));
         }
     }
@@ -203,7 +204,8 @@ final class Application {
         ledger.require(
                 setup.config().consistency() == ReadConsistency.READ_UNCOMMITTED
                         || !ledger.isAborted(record.groupId(), record.offset()),
-                record, "is of an aborted transaction");
+                record,
+                "is of an aborted transaction");
         ledger.require(!interrupted || !polling.equals(Thread.currentThread()), record, "came after an interrupt");
         if (setup.has(Habit.CHANGES_ARRAYS)) {
             Contents.scramble(record);

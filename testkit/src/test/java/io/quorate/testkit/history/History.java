@@ -130,7 +130,9 @@ final class History implements AutoCloseable {
     /** Each record that the group has committed must have exactly one copy. */
     private void checkCopies(Group group) {
         assertTrue(
-                holdsWithin(Duration.ofMinutes(1), () -> operator.transactions().listUnfinished().isEmpty()),
+                holdsWithin(
+                        Duration.ofMinutes(1),
+                        () -> operator.transactions().listUnfinished().isEmpty()),
                 "a transaction does not end");
         Map<Long, List<Integer>> copies = new TreeMap<>();
         groupIds.values().forEach(groupId -> copies.put(groupId, new ArrayList<>()));
@@ -334,8 +336,8 @@ final class History implements AutoCloseable {
                 news.forEach((partition, records) -> records.forEach(record -> sent.put(
                         transaction.send(partition.topic(), partition.partition(), record), groupIds.get(partition))));
                 if (aborts) {
-                    sent.forEach((result, groupId) ->
-                            groups.forEach(group -> group.ledger().onAborted(groupId, result.join().offset())));
+                    sent.forEach((result, groupId) -> groups.forEach(group ->
+                            group.ledger().onAborted(groupId, result.join().offset())));
                     throw new Application.Mishap();
                 }
             });
