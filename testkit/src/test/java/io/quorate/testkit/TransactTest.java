@@ -345,6 +345,23 @@ class TransactTest {
     }
 
     @Test
+    @DisplayName("refuses a second transaction with output for the records of one poll")
+    void twoForOnePoll() {
+        try (GroupConsumer member = memberWith(ONE_BY_ONE, "a", "b")) {
+            String value = next(member);
+            producer.transact(member, tx -> tx.send(name, 0, record(value)));
+
+            assertThrows(
+                    IllegalStateException.class,
+                    () -> producer.transact(member, tx -> tx.send(name, 0, record("more"))));
+
+            String following = next(member);
+            producer.transact(member, tx -> tx.send(name, 0, record(following)));
+            assertEquals(List.of("a", "b"), read(0));
+        }
+    }
+
+    @Test
     @DisplayName("aborts if its consumer has given up a partition of the transaction")
     void lostPartition() {
         GroupConsumer member = memberWith(ONE_BY_ONE, "a");

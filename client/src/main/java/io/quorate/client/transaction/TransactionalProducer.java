@@ -40,14 +40,16 @@ public interface TransactionalProducer extends AutoCloseable {
     /**
      * As {@link #transact(Work)}, and commits the records that the consumer has delivered since its last commit in the
      * same transaction. So each input has its output exactly once. Call it on the consumer's thread: in the handler of
-     * {@code run} or {@code runBatches}, after each poll, or with work that polls.
+     * {@code run} or {@code runBatches}, once after each poll, or with work that polls. A poll outside of a
+     * transaction counts the records of the poll before it as done.
      *
      * <p>Meanwhile no other commit of the consumer covers these records. After an abort the consumer delivers them again,
      * so do not repeat the work with the records in hand. A consumer that has lost one of their partitions aborts the
      * transaction with a transient exception. After an unknown outcome it joins its group anew, and gets its partitions
      * at the right offsets once the transaction has ended.
      *
-     * @throws IllegalStateException in a run with a failure policy or parallelism, and in {@code runProducing}
+     * @throws IllegalStateException in a run with a failure policy or parallelism, in {@code runProducing}, and
+     *     for a second transaction with output after one poll
      */
     <E extends Exception> void transact(GroupConsumer consumer, Work<E> work) throws E;
 

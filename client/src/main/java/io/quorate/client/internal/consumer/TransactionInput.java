@@ -19,6 +19,9 @@ public final class TransactionInput {
     /** Whether an abort has taken records back since the last poll. */
     private boolean takenBack;
 
+    /** Whether a transaction has committed records since the last poll. */
+    private boolean spent;
+
     TransactionInput() {}
 
     void begin(Collection<Cursor> cursors) {
@@ -36,6 +39,7 @@ public final class TransactionInput {
 
     void onPoll() {
         takenBack = false;
+        spent = false;
     }
 
     /** Call it before the cursor's claim counts further records as delivered. */
@@ -53,6 +57,11 @@ public final class TransactionInput {
                     "the consumer has gone back after an abort, and delivers those records again;"
                             + " poll before you repeat the work, or their output would be written twice");
         }
+        if (spent && hasOutput && starts.isEmpty()) {
+            throw new IllegalStateException(
+                    "an earlier transaction has committed all records of the last poll, so this one could not repeat"
+                            + " them after an abort; write the output of a whole poll in one transaction");
+        }
         Map<Claim, Long> offsets = new HashMap<>();
         starts.keySet()
                 .forEach(cursor -> offsets.put(cursor.claim(), cursor.claim().deliveredOffset()));
@@ -69,6 +78,7 @@ public final class TransactionInput {
     }
 
     public void onCommitted(Map<Claim, Long> offsets) {
+        spent |= !offsets.isEmpty();
         offsets.forEach((claim, offset) -> {
             claim.onProcessed();
             claim.raiseFloor(offset);
