@@ -34,7 +34,8 @@ import org.apache.kafka.common.TopicPartition;
  * transactions, while a consumer with {@code read_committed} follows that topic.
  */
 final class ExactlyOnceRun implements AutoCloseable {
-    private static final int STEP = 30;
+    /** One value of each key. Spring takes a transaction for each value. */
+    private static final int STEP = 10;
 
     /** Gives values to the application. */
     interface Input {
