@@ -38,6 +38,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A transaction")
 class TransactionsTest {
@@ -171,6 +173,21 @@ class TransactionsTest {
         slow.write(left, "a=3");
         slow.commit();
         assertEquals(List.of("b=1", "a=3"), read(left));
+    }
+
+    @ParameterizedTest(name = "{0} ms")
+    @ValueSource(ints = {1_000, 1_130, 1_260, 1_390})
+    @DisplayName("is open until its time-out, and cannot commit after it:")
+    void punctual(int timeoutMillis) {
+        TransactionalWriter slow = new TransactionalWriter(cluster, "slow", timeoutMillis);
+        cluster.awaitLastingLeaders();
+        slow.write(left, "a=1");
+
+        cluster.run(timeoutMillis - 100);
+        assertEquals(State.OPEN, slow.describe().value().state());
+        cluster.run(100);
+
+        assertEquals(Reason.TRANSACTION_ABORTED, slow.tryCommit().refusal().reason());
     }
 
     @Test

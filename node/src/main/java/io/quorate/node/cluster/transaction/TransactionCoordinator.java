@@ -17,6 +17,7 @@ import io.quorate.node.api.TransactionRefusals;
 import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorType;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
 import java.util.Collection;
@@ -42,6 +43,7 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
     /** A full coordinator forgets this part of its names at once, because choosing them visits all. */
     private static final int EVICTED_PART = 100;
 
+    private static final long RETRY_MILLIS = 100;
     private static final int PAGE_BYTES = 1 << 20;
     private static final int MAX_EXPIRED_AT_ONCE = 1_000;
 
@@ -51,6 +53,8 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
         final long knownNanos;
         /** The connection that has last enlisted for it, or committed it. */
         OptionalLong connection = OptionalLong.empty();
+
+        EventLoop.Timer timeout = () -> {};
 
         Known(long number, long knownNanos) {
             this.number = number;
@@ -308,7 +312,7 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
 
     private void follow(String name) {
         TransactionalId id = Objects.requireNonNullElse(machine.find(name), TransactionalId.getDefaultInstance());
-        follow(open, name, id.hasOpen(), id.getOpen());
+        follow(open, name, id.hasOpen(), id.getOpen()).ifPresent(begun -> timeOutAfter(leftMillis(id), name, begun));
         follow(committed, name, TransactionRules.hasCommittedInItsEpoch(id), id.getLast());
         Ending ending = endings.get(name);
         if (!TransactionRules.isEnding(id)) {
@@ -320,13 +324,39 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
         }
     }
 
-    private void follow(Map<String, Known> all, String name, boolean belongs, StoredTransaction transaction) {
+    /** Returns the transaction if it is new. */
+    private Optional<Known> follow(
+            Map<String, Known> all, String name, boolean belongs, StoredTransaction transaction) {
         Known known = all.get(name);
-        if (!belongs) {
-            all.remove(name);
-        } else if (known == null || known.number != transaction.getNumber()) {
-            all.put(name, new Known(transaction.getNumber(), loop.clock().nanoTime()));
+        if (known != null && belongs && known.number == transaction.getNumber()) {
+            return Optional.empty();
         }
+        if (known != null) {
+            known.timeout.cancel();
+        }
+        return Optional.ofNullable(all.compute(
+                name,
+                (key, former) -> belongs
+                        ? new Known(transaction.getNumber(), loop.clock().nanoTime())
+                        : null));
+    }
+
+    /** A wrong clock aborts nothing: the time under earlier leaders counts only as far as all clocks agree. */
+    private long leftMillis(TransactionalId id) {
+        long passed = id.getOpen().getTimeSure()
+                ? time.earliestMillis() - id.getOpen().getBeganMs()
+                : 0;
+        return Math.max(0, id.getTimeoutMs() - Math.max(0, passed));
+    }
+
+    private void timeOutAfter(long millis, String name, Known known) {
+        known.timeout = loop.schedule(
+                TimeUnit.MILLISECONDS.toNanos(millis),
+                () -> abort(name, known.number, TRANSACTION_OUTCOME_TIMED_OUT, result -> {
+                    if (!stopped && known.equals(open.get(name))) {
+                        timeOutAfter(RETRY_MILLIS, name, known);
+                    }
+                }));
     }
 
     /** A command that fails is decided again at the next call. */
@@ -334,11 +364,6 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
     public void housekeep() {
         endings.keySet().forEach(this::finish);
         long earliest = time.earliestMillis();
-        open.forEach((name, known) -> {
-            if (isOverdue(Objects.requireNonNull(machine.find(name)), known, earliest)) {
-                abort(name, known.number, TRANSACTION_OUTCOME_TIMED_OUT, result -> {});
-            }
-        });
         machine.all().stream()
                 .filter(id -> id.getUsedMs() > 0
                         && earliest - id.getUsedMs() >= type.settings().expiryMillis()
@@ -347,15 +372,10 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
                 .forEach(id -> log.submit(expiryOf(id), result -> {}));
     }
 
-    /** A wrong clock aborts nothing: the time has passed by this leader's monotonic clock, or by every wall clock. */
-    private boolean isOverdue(TransactionalId id, Known known, long earliestMillis) {
-        return loop.clock().nanoTime() - known.knownNanos >= TimeUnit.MILLISECONDS.toNanos(id.getTimeoutMs())
-                || (id.getOpen().getTimeSure() && earliestMillis - id.getOpen().getBeganMs() >= id.getTimeoutMs());
-    }
-
     @Override
     public void stop() {
         stopped = true;
+        open.values().forEach(known -> known.timeout.cancel());
         List.copyOf(endings.values()).forEach(Ending::stop);
     }
 }
