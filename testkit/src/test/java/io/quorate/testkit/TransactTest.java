@@ -228,9 +228,34 @@ class TransactTest {
                         successor.transact(next -> next.send(name, 0, record("successor")));
                     }
                 }));
-        assertAborted(Kind.PRODUCER_FENCED, false, () -> producer.transact(tx -> tx.send(name, 1, record("again"))));
+        Executable again = () -> producer.transact(tx -> tx.send(name, 1, record("again")));
+        assertAborted(Kind.PRODUCER_FENCED, false, again);
+        String text = assertThrows(QuorateException.class, again).getMessage();
+        assertTrue(text.startsWith("the transaction of 'fenced' was not run: transactional id"), text);
+        assertTrue(text.endsWith("stop this one, or give it an id of its own"), text);
 
         assertEquals(List.of("successor"), readAll());
+    }
+
+    @Test
+    @DisplayName("says that a transaction is aborted if it is interrupted while a record is under way")
+    void interrupted() {
+        String lonely = client.admin().createTopic(name + "-lonely", 1, 1).name();
+        TestNode onlyReplica = cluster.leader(lonely, 0);
+        assertAborted(
+                Kind.INTERRUPTED,
+                true,
+                () -> producer.transact(tx -> {
+                    tx.send(lonely, record("acknowledged")).join();
+                    onlyReplica.kill();
+                    tx.send(lonely, record("under way"));
+                    Thread.currentThread().interrupt();
+                }));
+        assertTrue(Thread.interrupted());
+        onlyReplica.restart();
+
+        producer.transact(tx -> tx.send(name, 0, record("next")));
+        assertEquals(List.of("next"), readAll());
     }
 
     @Test

@@ -38,13 +38,22 @@ public final class TransactionRefusals {
         return about(name, Reason.UNKNOWN_TRANSACTION, "is not known; 'quorate transaction list' shows those that are");
     }
 
-    /** @param why follows the name in the message */
+    /**
+     * For a producer that has lost the name, but not to another producer.
+     *
+     * @param why follows the name in the message
+     */
     public static Refusal fenced(String name, ProducerEpoch producer, String why) {
         return about(name, Reason.PRODUCER_FENCED, why + ", so " + producer + " may not use it; start a new producer");
     }
 
+    /** A new producer is no cure here: two live instances would fence each other in turn. */
     public static Refusal fenced(String name, ProducerEpoch producer) {
-        return fenced(name, producer, "has another producer or a newer epoch");
+        return about(
+                name,
+                Reason.PRODUCER_FENCED,
+                "has another producer or a newer epoch, so " + producer + " may not use it; if another instance has"
+                        + " taken the id, stop this one, or give it an id of its own");
     }
 
     public static Refusal timedOut(String name, long timeoutMillis) {
@@ -52,7 +61,7 @@ public final class TransactionRefusals {
                         name,
                         Reason.TRANSACTION_ABORTED,
                         "had a transaction open for more than its time-out of " + timeoutMillis
-                                + " ms, so the cluster has aborted it; abort and repeat it, or raise the time-out")
+                                + " ms, so the cluster has aborted it; run it again as a new transaction, or raise the time-out")
                 .with("cause", "timeout");
     }
 
@@ -60,7 +69,7 @@ public final class TransactionRefusals {
         return about(
                         name,
                         Reason.TRANSACTION_ABORTED,
-                        "had its transaction aborted by an operator; abort and repeat it")
+                        "had its transaction aborted by an operator; run it again as a new transaction")
                 .with("cause", "operator");
     }
 

@@ -88,7 +88,12 @@ final class OpenTransaction implements Transaction {
     void awaitAcknowledgements() {
         for (BatchingProducer producer : used) {
             throwFailure();
-            producer.flush();
+            try {
+                producer.flush();
+            } catch (QuorateException unfinished) {
+                // An interrupt, for example. No commit was sent, so the outcome is known.
+                failure.compareAndSet(null, asAbort.apply(unfinished));
+            }
         }
         throwFailure();
     }

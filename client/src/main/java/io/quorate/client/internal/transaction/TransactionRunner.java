@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the transactions of one transactional id, one after the other, on the application's thread.
@@ -134,7 +135,10 @@ public final class TransactionRunner implements TransactionalProducer {
                 end(false, new AtomicInteger());
             }
         } catch (QuorateException failure) {
-            throw notApplied("has not begun", failure);
+            // A fenced producer's earlier end is refused for ever, and is not what its caller needs to hear of.
+            throw failure.kind() == Kind.PRODUCER_FENCED
+                    ? notApplied("was not run", failure, String.valueOf(failure.getMessage()).replace(nameOfEnd(due == Due.COMMIT) + ": ", ""))
+                    : notApplied("was not run, because the one before it has not ended", failure, failure.getMessage());
         }
     }
 
@@ -195,7 +199,7 @@ public final class TransactionRunner implements TransactionalProducer {
             }
             offsets.ifPresent(TransactionalOffsets::onUnknownOutcome);
             throw failure instanceof QuorateException unanswered
-                    ? about("may have committed", unanswered, false, Outcome.UNKNOWN)
+                    ? about("may have committed: " + unanswered.getMessage(), unanswered, false, Outcome.UNKNOWN)
                     : failure;
         }
         if (refusal.isPresent()) {
@@ -239,23 +243,27 @@ public final class TransactionRunner implements TransactionalProducer {
         };
         EndTransactionResponse response = loop.await(coordinators.changeSoon(
                 id.name(),
-                commit ? "a commit" : "an abort",
+                nameOfEnd(commit),
                 TransactionServiceGrpc.getEndTransactionMethod(),
                 counted));
         id.advance(response.getProducer());
         due = Due.NOTHING;
     }
 
-    private QuorateException asAbort(QuorateException cause) {
-        return notApplied("is aborted", cause);
+    private static String nameOfEnd(boolean commit) {
+        return commit ? "a commit" : "an abort";
     }
 
-    private QuorateException notApplied(String state, QuorateException cause) {
-        return about(state, cause, cause.isTransient() || PASSING.contains(cause.kind()), Outcome.NOT_APPLIED);
+    private QuorateException asAbort(QuorateException cause) {
+        return notApplied("is aborted", cause, cause.getMessage());
+    }
+
+    private QuorateException notApplied(String state, QuorateException cause, @Nullable String why) {
+        return about(state + ": " + why, cause, cause.isTransient() || PASSING.contains(cause.kind()), Outcome.NOT_APPLIED);
     }
 
     private QuorateException about(String state, QuorateException cause, boolean passes, Outcome outcome) {
-        String text = "the transaction of '" + id.name() + "' " + state + ": " + cause.getMessage();
+        String text = "the transaction of '" + id.name() + "' " + state;
         return new QuorateException(cause.reason(), text, passes, outcome, cause, cause.metadata(), null);
     }
 
