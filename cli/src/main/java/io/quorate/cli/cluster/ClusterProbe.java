@@ -16,6 +16,8 @@ import io.quorate.v1.ClusterServiceGrpc.ClusterServiceStub;
 import io.quorate.v1.ConsumerGroup;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.GetGroupLagRequest;
+import io.quorate.v1.GetGroupLagResponse;
 import io.quorate.v1.Group;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
@@ -208,6 +210,16 @@ public final class ClusterProbe implements AutoCloseable {
                 .flatMap(answer -> answer.getGroupsList().stream())
                 .map(ConsumerGroup::getName)
                 .toList();
+    }
+
+    /** The lag of a consumer group, from the first node that answers; without partitions if no node does. */
+    public GetGroupLagResponse lag(Collection<String> addresses, String group, Duration patience) {
+        GetGroupLagRequest request = GetGroupLagRequest.newBuilder().setGroup(group).build();
+        Map<String, GetGroupLagResponse> answers =
+                askEach(addresses, patience, (stub, result) -> InspectionServiceGrpc.newStub(stub.getChannel())
+                        .withDeadline(stub.getCallOptions().getDeadline())
+                        .getGroupLag(request, result));
+        return answers.values().stream().findFirst().orElse(GetGroupLagResponse.getDefaultInstance());
     }
 
     /** The first page of the unfinished transactions' ids, from the first node that answers; none if no node does. */

@@ -147,8 +147,10 @@ public final class ExplainVerb extends ClientVerb {
         warnings = Stream.concat(warnings.stream(), unreachable).toList();
 
         if (target == null) {
-            try (QuorateClient client = connect()) {
-                return new GroupInquiry(client, evidence, name).explain();
+            try (QuorateClient client = connect();
+                    ClusterProbe probe = new ClusterProbe(clientConfig())) {
+                return new GroupInquiry(client, evidence, name)
+                        .explain(() -> probe.lag(bootstrap().addresses(), name, timeout()));
             }
         }
 

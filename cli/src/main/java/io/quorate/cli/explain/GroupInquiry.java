@@ -7,6 +7,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.GroupDescription;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.GroupSummary;
+import io.quorate.client.consumer.TopicPartition;
 import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.diagnosis.Explanation;
 import io.quorate.node.cluster.diagnosis.GroupDiagnosis;
@@ -14,10 +15,15 @@ import io.quorate.v1.ConsumerGroup;
 import io.quorate.v1.ConsumerGroupKind;
 import io.quorate.v1.ConsumerGroupState;
 import io.quorate.v1.DescribeGroupResponse;
+import io.quorate.v1.GetGroupLagResponse;
 import io.quorate.v1.GroupPartition;
+import io.quorate.v1.PartitionLag;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /** Asks the cluster about a consumer group, for its {@link GroupDiagnosis}. */
 final class GroupInquiry {
@@ -31,7 +37,8 @@ final class GroupInquiry {
         this.name = name;
     }
 
-    List<Explanation> explain() {
+    /** @param lag asked only if the group exists */
+    List<Explanation> explain(Supplier<GetGroupLagResponse> lag) {
         GroupDescription group;
         try {
             group = client.groups().describe(name);
@@ -39,7 +46,24 @@ final class GroupInquiry {
             return ofRefusal(evidence, name, e);
         }
         Instant longAgo = group.time().minus(GroupDiagnosis.STUCK_AFTER);
-        return GroupDiagnosis.of(evidence, toMessage(group), at -> hasUnreadRecordsBefore(at, longAgo), Json::write);
+        return GroupDiagnosis.of(evidence, withPending(toMessage(group), lag.get()), at -> hasUnreadRecordsBefore(at, longAgo), Json::write);
+    }
+
+    /** Adds the transactions that have undecided offsets, which only the answer about the lag names. */
+    static DescribeGroupResponse withPending(DescribeGroupResponse group, GetGroupLagResponse lag) {
+        Map<TopicPartition, GroupPartition> pending = new TreeMap<>();
+        lag.getPartitionsList().stream()
+                .map(PartitionLag::getPartition)
+                .filter(GroupPartition::hasPendingMs)
+                .forEach(at -> pending.put(new TopicPartition(at.getTopic(), at.getPartition()), at));
+        DescribeGroupResponse.Builder marked = group.toBuilder();
+        for (GroupPartition.Builder at : marked.getPartitionsBuilderList()) {
+            GroupPartition found = pending.get(new TopicPartition(at.getTopic(), at.getPartition()));
+            if (found != null) {
+                at.setPendingMs(found.getPendingMs()).setPendingTransactionalId(found.getPendingTransactionalId());
+            }
+        }
+        return marked.build();
     }
 
     private boolean hasUnreadRecordsBefore(GroupPartition at, Instant time) {

@@ -12,6 +12,7 @@ import io.quorate.node.cluster.inspection.Visibility;
 import io.quorate.v1.ExplainResponse;
 import io.quorate.v1.Explanation;
 import io.quorate.v1.Finding;
+import io.quorate.v1.GetGroupLagResponse;
 import io.quorate.v1.Health;
 import io.quorate.v1.ListReplicasResponse;
 import io.quorate.v1.OldestTransaction;
@@ -153,6 +154,40 @@ class TransactionExplainedTest {
         assertEquals(Health.HEALTH_DEGRADED, held.getHealth());
     }
 
+    @Test
+    @DisplayName("is the reason why a group waits for undecided offsets, and neither its member nor its lack of one")
+    void pendingOffsets() {
+        TopicPartition orders = cluster.topic("orders");
+        TransactionalWriter writer = open("teller", orders);
+        writer.commit();
+        VirtualGroup group = new VirtualGroup(cluster, "billing");
+        group.awaitPreferredCoordinator();
+        group.stage(writer, orders, 1).value();
+        cluster.run(61_000);
+
+        Explanation empty = explainGroup(ALL);
+        assertEquals(List.of("transaction-open", "no-members"), causes(empty));
+        assertFalse(empty.toString().contains("group delete"), empty::toString);
+
+        VirtualGroup.Worker next = group.join("next", "", "orders");
+        group.work(1_000, next);
+        Explanation held = explainGroup(ALL);
+        assertEquals(List.of("transaction-open"), causes(held));
+        assertEquals(Health.HEALTH_DEGRADED, held.getHealth());
+        assertTrue(held.getFindings(0).getRemedy().contains("`quorate transaction abort teller`"), held::toString);
+
+        Explanation hidden = explainGroup(new Sees(false));
+        assertEquals(List.of("transaction-open"), causes(hidden));
+        GetGroupLagResponse lag = nodes.<GetGroupLagResponse>ask(
+                        answer -> nodes.inspector.groups().lag("billing", new Sees(false), answer))
+                .value();
+        assertFalse((hidden + " " + lag).contains("teller"));
+
+        writer.abort();
+        group.work(1_000, next);
+        assertEquals(List.of("member-not-committing"), causes(explainGroup(ALL)));
+    }
+
     /** Commits the offset, and lets the commit grow old. */
     private Explanation explainGroupAt(TopicPartition partition, long offset) {
         GroupOffsets.Target target =
@@ -170,8 +205,12 @@ class TransactionExplainedTest {
             return answer.isThere() && !answer.isRefused();
         });
         cluster.run(40_000);
+        return explainGroup(ALL);
+    }
+
+    private Explanation explainGroup(Visibility sees) {
         return nodes.<ExplainResponse>ask(
-                        answer -> nodes.inspector.explanations().ofGroup("billing", ALL, answer))
+                        answer -> nodes.inspector.explanations().ofGroup("billing", sees, answer))
                 .value()
                 .getExplanations(0);
     }

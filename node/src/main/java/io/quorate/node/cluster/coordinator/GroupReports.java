@@ -15,6 +15,7 @@ import io.quorate.node.api.GroupDescription.Summary;
 import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.api.GroupOffsets.Owner;
 import io.quorate.node.api.GroupOffsets.Position;
+import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.coordinator.state.ConsumerProtocol;
@@ -26,6 +27,7 @@ import io.quorate.node.cluster.coordinator.state.Member;
 import io.quorate.node.cluster.coordinator.state.Round;
 import io.quorate.node.replication.replica.Replica;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +36,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Describes the groups of a coordinator. Positions come without marks, which other nodes know. Event loop only. */
@@ -41,8 +44,12 @@ public final class GroupReports {
     /**
      * @param group     without its positions
      * @param positions looks up each position when it is taken
+     * @param pending   looks up the oldest transaction that has staged an offset for a partition
      */
-    public record Outline(GroupDescription group, Iterator<Position> positions) {}
+    public record Outline(
+            GroupDescription group,
+            Iterator<Position> positions,
+            Function<TopicPartition, Optional<OpenTransaction>> pending) {}
 
     private final Replica replica;
     private final GroupStateMachine machine;
@@ -107,7 +114,10 @@ public final class GroupReports {
                     description(group, List.of()),
                     partitions.stream()
                             .map(partition -> position(group, owners, partition))
-                            .iterator());
+                            .iterator(),
+                    partition -> group.stagedIn(partition.groupId()).stream()
+                            .map(Group.Staged::transaction)
+                            .min(Comparator.comparingLong(OpenTransaction::beganMillis)));
         });
     }
 

@@ -136,6 +136,7 @@ public final class GroupDiagnosis {
         }
         group.getMembersList().forEach(this::addMember);
         addTransactions();
+        addPendingOffsets();
         addOffsets();
         int members = group.getMembersList().size();
         long lag = group.getPartitionsList().stream()
@@ -153,11 +154,13 @@ public final class GroupDiagnosis {
         add(
                 waiting,
                 Cause.NO_MEMBERS,
-                waiting.stream().anyMatch(this::isStuck) ? Severity.OUTAGE : Severity.INFO,
+                waiting.stream().anyMatch(at -> !at.hasPendingMs() && isStuck(at)) ? Severity.OUTAGE : Severity.INFO,
                 "records wait, and the group has no member to read them",
-                "start a member, which goes on at the group's offsets; only if no application needs the group any more,"
-                        + " `quorate group delete " + ShellWords.name(name) + "` deletes its offsets for good, and a"
-                        + " later member may then skip the waiting records");
+                where(GroupPartition::hasPendingMs).isEmpty()
+                        ? "start a member, which goes on at the group's offsets; only if no application needs the group"
+                                + " any more, `quorate group delete " + ShellWords.name(name)
+                                + "` deletes its offsets for good, and a later member may then skip the waiting records"
+                        : "start a member, which goes on when the transaction that has the group's offsets has ended");
     }
 
     private void addUnowned() {
@@ -193,7 +196,7 @@ public final class GroupDiagnosis {
 
     private void addUnread() {
         add(
-                where(at -> lags(at) && !isSubscribed(at)),
+                where(at -> lags(at) && !isSubscribed(at) && !at.hasPendingMs()),
                 Cause.NO_MEMBERS,
                 Severity.WARNING,
                 "records wait in a topic that no member reads",
@@ -238,6 +241,10 @@ public final class GroupDiagnosis {
                 Severity.WARNING,
                 subject + " was told to give up partitions and still holds them",
                 "if this lasts, its handler is blocked; the member is removed when its processing timeout ends");
+        if (owned.stream().anyMatch(this::waitsForOffset)) {
+            // Kafka's consumers fetch the offsets of all their partitions together, so they wait in all.
+            return;
+        }
         add(
                 owned.stream().filter(this::isStuck).toList(),
                 Cause.MEMBER_NOT_COMMITTING,
@@ -264,6 +271,27 @@ public final class GroupDiagnosis {
                                 .orElseThrow(),
                         "the group's next records, if it reads only committed ones",
                         facts(held))));
+    }
+
+    private void addPendingOffsets() {
+        Map<String, List<GroupPartition>> byName = new TreeMap<>();
+        where(this::waitsForOffset)
+                .forEach(at -> byName.computeIfAbsent(at.getPendingTransactionalId(), first -> new ArrayList<>())
+                        .add(at));
+        byName.entrySet().stream().limit(MAX_EVIDENCE).forEach(held -> {
+            OldestTransaction.Builder oldest = OldestTransaction.newBuilder().setTransactionalId(held.getKey());
+            held.getValue().forEach(at -> oldest.setOpenMs(Math.max(oldest.getOpenMs(), at.getPendingMs())));
+            findings.add(TransactionDiagnosis.finding(
+                    evidence,
+                    oldest.build(),
+                    "the group's next member, a reset and a deletion, because it has undecided offsets of the group",
+                    facts(held.getValue())));
+        });
+    }
+
+    /** A young transaction counts only where the member would otherwise be blamed. */
+    private boolean waitsForOffset(GroupPartition at) {
+        return at.hasPendingMs() && (at.getPendingMs() >= TransactionDiagnosis.NOTE_MILLIS || isStuck(at));
     }
 
     /** Empty unless the group has read all that is stable, and more records wait. */

@@ -15,7 +15,7 @@ import java.util.Optional;
 /** Names the open transaction that holds back the committed readers of a partition, and its compaction. */
 public final class TransactionDiagnosis {
     /** A busy producer nearly always has a younger transaction open. */
-    private static final long NOTE_MILLIS = 5_000;
+    static final long NOTE_MILLIS = 5_000;
 
     /** The default time-out of clients. */
     private static final long WARNING_MILLIS = 60_000;

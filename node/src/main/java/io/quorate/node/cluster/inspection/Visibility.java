@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.inspection;
 
 import io.quorate.v1.DescribeGroupResponse;
+import io.quorate.v1.GroupPartition;
 import io.quorate.v1.PartitionSummary;
 import java.util.List;
 import java.util.Set;
@@ -29,8 +30,9 @@ public interface Visibility {
         }
     }
 
-    /** Leaves out the topics of a consumer group that it may not describe, and a text that may name them. */
-    default DescribeGroupResponse of(DescribeGroupResponse group) {
+    /** Leaves out the topics of a consumer group that it may not describe, a text that may name them, and such transactions. */
+    default DescribeGroupResponse of(DescribeGroupResponse whole) {
+        DescribeGroupResponse group = withoutHiddenTransactions(whole);
         Set<String> all = new TreeSet<>();
         group.getPartitionsList().forEach(partition -> all.add(partition.getTopic()));
         group.getMembersList().forEach(member -> all.addAll(member.getTopicsList()));
@@ -52,5 +54,16 @@ public interface Visibility {
             part.setTrouble("the group has trouble; a user who may describe all its topics sees which");
         }
         return part.build();
+    }
+
+    private DescribeGroupResponse withoutHiddenTransactions(DescribeGroupResponse group) {
+        DescribeGroupResponse.Builder plain = group.toBuilder();
+        for (int at = 0; at < group.getPartitionsCount(); at++) {
+            GroupPartition partition = group.getPartitions(at);
+            if (partition.hasPendingTransactionalId() && !transaction(partition.getPendingTransactionalId())) {
+                plain.setPartitions(at, partition.toBuilder().clearPendingTransactionalId());
+            }
+        }
+        return plain.build();
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.node.cluster.report;
 
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupOffsets;
+import io.quorate.node.cluster.coordinator.GroupReports;
 import io.quorate.v1.ConsumerGroup;
 import io.quorate.v1.ConsumerGroupKind;
 import io.quorate.v1.ConsumerGroupState;
@@ -44,6 +45,13 @@ public final class GroupCodec {
     /** Leaves out the text of the commit. Those of one group may be larger than an answer to a peer. */
     static GroupPartition forReport(GroupOffsets.Position position) {
         return position(position).clearText().build();
+    }
+
+    /** Also names the transaction that has an undecided offset there. */
+    static GroupPartition withPending(GroupOffsets.Position position, GroupReports.Outline outline) {
+        GroupPartition plain = forReport(position);
+        return outline.pending().apply(position.partition()).map(open -> plain.toBuilder().setPendingTransactionalId(open.name())
+                .setPendingMs(Math.max(0, outline.group().nowMillis() - open.beganMillis())).build()).orElse(plain);
     }
 
     public static ConsumerGroup summary(GroupDescription.Summary group) {

@@ -285,7 +285,7 @@ public final class Reporter {
                     loop,
                     outline.positions(),
                     position -> 1,
-                    position -> group.addPartitions(GroupCodec.forReport(position)),
+                    position -> group.addPartitions(GroupCodec.withPending(position, outline)),
                     () -> {
                         report.setGroup(group);
                         next.run();
