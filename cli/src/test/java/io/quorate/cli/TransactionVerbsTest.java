@@ -7,17 +7,25 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Channel;
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.Pause;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.LogRecord;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.grpc.DirectChannels;
 import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.server.QuorateServer;
+import io.quorate.v1.CommitInTransactionRequest;
+import io.quorate.v1.GroupServiceGrpc;
+import io.quorate.v1.InitTransactionsRequest;
+import io.quorate.v1.TransactionServiceGrpc;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -70,6 +78,25 @@ class TransactionVerbsTest {
         }
     }
 
+    /** Leaves an offset in an open transaction. The client library would end it. */
+    private static void stageAndCrash(String name, String group, String topic) {
+        client.transactionalProducer(name).close();
+        try (DirectChannels channels = new DirectChannels(ClientConfig.of(server.clientAddress()))) {
+            Channel node = channels.to(server.clientAddress());
+            InitTransactionsRequest init = InitTransactionsRequest.newBuilder()
+                    .setTransactionalId(name)
+                    .setTimeoutMs(900_000)
+                    .build();
+            CommitInTransactionRequest.Builder request = CommitInTransactionRequest.newBuilder()
+                    .setTransactionalId(name)
+                    .setProducer(TransactionServiceGrpc.newBlockingStub(node)
+                            .initTransactions(init)
+                            .getProducer());
+            request.getCommitBuilder().setGroup(group).addOffsetsBuilder().setTopic(topic);
+            GroupServiceGrpc.newBlockingStub(node).commitInTransaction(request.build());
+        }
+    }
+
     private static void assertSays(String words, String text) {
         assertTrue(text.contains(words), () -> "expected \"" + words + "\" in " + text);
     }
@@ -117,6 +144,49 @@ class TransactionVerbsTest {
 
         assertEquals("TRANSACTION_ABORTED", commit.reason());
         assertEquals("", run("read lost").out());
+    }
+
+    @Test
+    @DisplayName("get says that a key without a committed value may have one behind the open transaction")
+    void getBehindTransaction() {
+        run("topic create accounts --compact --partitions 1");
+        try (TransactionalProducer producer = client.transactionalProducer("opener")) {
+            producer.transact(transaction -> {
+                transaction
+                        .send("accounts", LogRecord.of("ann".getBytes(UTF_8), "5".getBytes(UTF_8)))
+                        .join();
+                Ran ran = run("get accounts ann");
+                assertEquals(ExitCode.NOT_FOUND, ran.exitCode());
+                assertSays("has no committed value in accounts/0 below offset 0; an open transaction", ran.err());
+                assertFalse(ran.err().contains("partitioner"), ran::err);
+            });
+        }
+    }
+
+    @Test
+    @DisplayName("name the transaction that has a group's offsets, and refuse to change them before their time-out")
+    void pendingOffsets() {
+        client.admin().createTopic("input", 1, 1);
+        assertEquals(ExitCode.OK, run("group reset copiers input --to start").exitCode());
+        stageAndCrash("crashed", "copiers", "input");
+
+        for (String change :
+                List.of("reset copiers input --to end", "delete-offsets copiers input", "delete copiers")) {
+            // A command that waited for this time-out would outlast the test's.
+            Ran refused = run("group " + change + " --timeout 10m");
+            assertSays("TRANSACTION_PENDING", refused.err());
+            assertSays("quorate transaction abort ID", refused.err());
+        }
+        String explained;
+        do {
+            // A transaction is named once it is some seconds old.
+            Pause.millis(250);
+            explained = run("explain --group copiers").out();
+        } while (!explained.contains("transaction \"crashed\""));
+        assertSays("quorate transaction abort crashed", explained);
+
+        assertEquals(ExitCode.OK, run("transaction abort crashed").exitCode());
+        assertEquals(ExitCode.OK, run("group delete copiers").exitCode());
     }
 
     @Test

@@ -115,6 +115,11 @@ public final class CliException extends RuntimeException {
                     + ShellWords.name(partition, "--from " + e.nextOffset().orElse(0))
                     + " reads on without them; a read that ends within the topic's delete.retention.ms misses none";
         }
+        if (reason.equals("TRANSACTION_PENDING")
+                && e.lastRefusal().orElse(e).metadata().containsKey("group")) {
+            return "quorate explain --group NAME names the transaction, which its producer or its time-out ends; if you"
+                    + " cannot wait, quorate transaction abort ID discards its records in all partitions, for good";
+        }
         if (!OUTAGES.contains(reason)) {
             return hintFor(reason);
         }

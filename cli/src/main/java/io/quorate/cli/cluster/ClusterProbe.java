@@ -214,7 +214,8 @@ public final class ClusterProbe implements AutoCloseable {
 
     /** The lag of a consumer group, from the first node that answers; without partitions if no node does. */
     public GetGroupLagResponse lag(Collection<String> addresses, String group, Duration patience) {
-        GetGroupLagRequest request = GetGroupLagRequest.newBuilder().setGroup(group).build();
+        GetGroupLagRequest request =
+                GetGroupLagRequest.newBuilder().setGroup(group).build();
         Map<String, GetGroupLagResponse> answers =
                 askEach(addresses, patience, (stub, result) -> InspectionServiceGrpc.newStub(stub.getChannel())
                         .withDeadline(stub.getCallOptions().getDeadline())

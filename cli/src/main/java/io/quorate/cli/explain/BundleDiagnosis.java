@@ -94,6 +94,10 @@ public final class BundleDiagnosis {
                 .filter(at -> at.getLagMs() > GroupDiagnosis.STUCK_AFTER.toMillis())
                 .map(at -> at.getPartition().getGroupId())
                 .collect(Collectors.toSet());
-        return GroupDiagnosis.of(evidence, GroupInquiry.withPending(group, lag), at -> withOldRecords.contains(at.getGroupId()), Json::write);
+        return GroupDiagnosis.of(
+                evidence,
+                GroupInquiry.withPending(group, lag),
+                at -> withOldRecords.contains(at.getGroupId()),
+                Json::write);
     }
 }

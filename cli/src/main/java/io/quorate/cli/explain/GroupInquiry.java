@@ -46,7 +46,11 @@ final class GroupInquiry {
             return ofRefusal(evidence, name, e);
         }
         Instant longAgo = group.time().minus(GroupDiagnosis.STUCK_AFTER);
-        return GroupDiagnosis.of(evidence, withPending(toMessage(group), lag.get()), at -> hasUnreadRecordsBefore(at, longAgo), Json::write);
+        return GroupDiagnosis.of(
+                evidence,
+                withPending(toMessage(group), lag.get()),
+                at -> hasUnreadRecordsBefore(at, longAgo),
+                Json::write);
     }
 
     /** Adds the transactions that have undecided offsets, which only the answer about the lag names. */

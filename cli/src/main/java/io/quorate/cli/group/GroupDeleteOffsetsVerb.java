@@ -41,7 +41,10 @@ final class GroupDeleteOffsetsVerb extends ClientVerb {
     public Integer call() {
         List<Checkpoint> before;
         try (QuorateClient client = connectToDestroy()) {
-            List<GroupPosition> positions = client.groups().offsets(name, topics.toArray(String[]::new));
+            // A request for the offsets would wait while a transaction has some.
+            List<GroupPosition> positions = client.groups().describe(name).positions().stream()
+                    .filter(position -> topics.contains(position.partition().topic()))
+                    .toList();
             confirmation.require(terminal(), GroupPrice.ofDeletion(name, positions));
             before = positions.stream()
                     .flatMap(position -> position.checkpoint().stream())

@@ -145,7 +145,11 @@ public final class GetVerb extends ClientVerb {
         if (keyFormat == KeyFormat.TEXT && TypedBytes.readings(key).size() > 1) {
             hints.add("KEY is taken letter by letter; --key-format hex or base64 gives other bytes");
         }
-        if (where.partition().isEmpty()) {
+        if (latest.isHeldBack()) {
+            hints.add("ask again when that transaction has ended");
+        }
+        if (where.partition().isEmpty()
+                && !(latest.isHeldBack() && latest.earlierPartitions().isEmpty())) {
             hints.add(
                     latest.earlierPartitions().isEmpty()
                             ? "if the key's writer has chosen the partition in another way, name it with --partition;"
@@ -155,11 +159,15 @@ public final class GetVerb extends ClientVerb {
                                             .map(earlier -> "--partition " + earlier)
                                             .collect(Collectors.joining(", then ")));
         }
+        String partition = where.topic() + "/" + latest.partition();
+        String lack = latest.isHeldBack()
+                ? " has no committed value in " + partition + " below offset " + latest.nextOffset()
+                        + "; an open transaction holds back the records from there on"
+                : " has no value in " + partition + ", which ends at offset " + latest.nextOffset();
         return new CliException(
                 ExitCode.NOT_FOUND,
                 "NO_VALUE",
-                "the key " + TextBytes.quoted(bytes) + " has no value in " + where.topic() + "/" + latest.partition()
-                        + ", which ends at offset " + latest.nextOffset(),
+                "the key " + TextBytes.quoted(bytes) + lack,
                 String.join("\n", hints),
                 null);
     }

@@ -201,6 +201,7 @@ public final class GroupAdmin implements Groups {
     }
 
     private <Q, R> R change(String what, String group, MethodDescriptor<Q, R> method, Q request) {
-        return cluster.loop().await(coordinators.change(group, what + " of group '" + group + "'", method, request));
+        return cluster.loop()
+                .await(coordinators.changeAsAdmin(group, what + " of group '" + group + "'", method, request));
     }
 }

@@ -12,6 +12,7 @@ import io.quorate.client.internal.route.Outage;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -34,6 +35,10 @@ final class CoordinatorRoute implements Call.Route {
     private Optional<NodeConnection> silent = Optional.empty();
     private Optional<Failure> lastRefusal = Optional.empty();
     private int failures;
+    /** How long a request is repeated while a transaction keeps it waiting. */
+    private long transactionPatienceNanos = Long.MAX_VALUE;
+
+    private OptionalLong pendingSinceNanos = OptionalLong.empty();
     /** The time for one attempt of a call. It grows with each timeout, so that a slow coordinator gets to answer. */
     private long attemptNanos;
 
@@ -43,6 +48,11 @@ final class CoordinatorRoute implements Call.Route {
         this.coordinators = coordinators;
         this.group = group;
         this.backoff = cluster.newBackoff();
+    }
+
+    CoordinatorRoute withTransactionPatience(long nanos) {
+        transactionPatienceNanos = nanos;
+        return this;
     }
 
     Cluster cluster() {
@@ -69,12 +79,20 @@ final class CoordinatorRoute implements Call.Route {
         Optional<Failure> mismatch = cluster.tlsMismatch();
         if (mismatch.isPresent()) {
             call.fail(mismatch.get().toException(call.what(), call.outcome()));
+        } else if (failure.is("TRANSACTION_PENDING") && hasWaitedForTransaction()) {
+            call.fail(failure.toException(call.what(), call.outcome()));
         } else if (mayPass(failure) && !failure.is("FENCED")) {
             // FENCED is about the generation that the request itself names.
             call.retryIn(failed(node, failure));
         } else {
             call.fail(refused(call.what(), failure, call.outcome()));
         }
+    }
+
+    private boolean hasWaitedForTransaction() {
+        long now = cluster.loop().nanoTime();
+        pendingSinceNanos = OptionalLong.of(pendingSinceNanos.orElse(now));
+        return now - pendingSinceNanos.getAsLong() >= transactionPatienceNanos;
     }
 
     @Override
@@ -104,6 +122,11 @@ final class CoordinatorRoute implements Call.Route {
         if (failure.isBackPressure()) {
             return Math.max(backoff.nextNanos(), failure.retryAfterNanos())
                     + pace.nextNanos(cluster.loop().nanoTime());
+        }
+        if (failure.is("TRANSACTION_PENDING")) {
+            // This is the coordinator. Another node would only hide the reason behind NOT_LEADER.
+            coordinators.remember(group, node);
+            return pauseNanos();
         }
         boolean first = tried.add(node);
         coordinators.doubt(group, node);

@@ -23,6 +23,9 @@ public final class Coordinators {
     /** A node holds a request for a second at most during an election. */
     private static final long MEMBER_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_250);
 
+    /** A transaction that is at work, or was just aborted, ends within this time. */
+    private static final long TRANSACTION_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final Cluster cluster;
     /** By group. Loop only. */
     private final Map<String, NodeConnection> known = new HashMap<>();
@@ -43,6 +46,13 @@ public final class Coordinators {
     /** As {@link #ask}, for a change. It may be sent more than once. */
     public <Q, R> CompletableFuture<R> change(String group, String what, MethodDescriptor<Q, R> method, Q request) {
         return new Call<>(cluster, route(group), what, method, () -> request, true).start();
+    }
+
+    /** As {@link #change}, but waits only briefly for a transaction, whose producer may be gone. */
+    public <Q, R> CompletableFuture<R> changeAsAdmin(
+            String group, String what, MethodDescriptor<Q, R> method, Q request) {
+        CoordinatorRoute route = route(group).withTransactionPatience(TRANSACTION_PATIENCE_NANOS);
+        return new Call<>(cluster, route, what, method, () -> request, true).start();
     }
 
     /** As {@link #change}, but leaves a silent node sooner. */

@@ -137,7 +137,10 @@ public final class TransactionRunner implements TransactionalProducer {
         } catch (QuorateException failure) {
             // A fenced producer's earlier end is refused for ever, and is not what its caller needs to hear of.
             throw failure.kind() == Kind.PRODUCER_FENCED
-                    ? notApplied("was not run", failure, String.valueOf(failure.getMessage()).replace(nameOfEnd(due == Due.COMMIT) + ": ", ""))
+                    ? notApplied(
+                            "was not run",
+                            failure,
+                            String.valueOf(failure.getMessage()).replace(nameOfEnd(due == Due.COMMIT) + ": ", ""))
                     : notApplied("was not run, because the one before it has not ended", failure, failure.getMessage());
         }
     }
@@ -242,10 +245,7 @@ public final class TransactionRunner implements TransactionalProducer {
             return request;
         };
         EndTransactionResponse response = loop.await(coordinators.changeSoon(
-                id.name(),
-                nameOfEnd(commit),
-                TransactionServiceGrpc.getEndTransactionMethod(),
-                counted));
+                id.name(), nameOfEnd(commit), TransactionServiceGrpc.getEndTransactionMethod(), counted));
         id.advance(response.getProducer());
         due = Due.NOTHING;
     }
@@ -259,7 +259,8 @@ public final class TransactionRunner implements TransactionalProducer {
     }
 
     private QuorateException notApplied(String state, QuorateException cause, @Nullable String why) {
-        return about(state + ": " + why, cause, cause.isTransient() || PASSING.contains(cause.kind()), Outcome.NOT_APPLIED);
+        return about(
+                state + ": " + why, cause, cause.isTransient() || PASSING.contains(cause.kind()), Outcome.NOT_APPLIED);
     }
 
     private QuorateException about(String state, QuorateException cause, boolean passes, Outcome outcome) {

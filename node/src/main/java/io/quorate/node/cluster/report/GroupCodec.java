@@ -50,8 +50,13 @@ public final class GroupCodec {
     /** Also names the transaction that has an undecided offset there. */
     static GroupPartition withPending(GroupOffsets.Position position, GroupReports.Outline outline) {
         GroupPartition plain = forReport(position);
-        return outline.pending().apply(position.partition()).map(open -> plain.toBuilder().setPendingTransactionalId(open.name())
-                .setPendingMs(Math.max(0, outline.group().nowMillis() - open.beganMillis())).build()).orElse(plain);
+        return outline.pending()
+                .apply(position.partition())
+                .map(open -> plain.toBuilder()
+                        .setPendingTransactionalId(open.name())
+                        .setPendingMs(Math.max(0, outline.group().nowMillis() - open.beganMillis()))
+                        .build())
+                .orElse(plain);
     }
 
     public static ConsumerGroup summary(GroupDescription.Summary group) {
