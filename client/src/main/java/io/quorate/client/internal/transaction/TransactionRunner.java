@@ -77,7 +77,7 @@ public final class TransactionRunner implements TransactionalProducer {
         this.commitNanos = Durations.nanos(commitPatience);
         InitTransactionsRequest init = InitTransactionsRequest.newBuilder()
                 .setTransactionalId(name)
-                .setTimeoutMs((int) timeout.toMillis())
+                .setTimeoutMs((int) Durations.millis(timeout))
                 .build();
         String what = "taking transactional id '" + name + "'";
         loop.checkNotCurrent();

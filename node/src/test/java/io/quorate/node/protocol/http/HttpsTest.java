@@ -40,6 +40,7 @@ class HttpsTest {
     private static final Set<String> FOR_EVERY_USER = Set.of(
             "ListTopics",
             "ListGroups",
+            "ListTransactions",
             "ListTopicSummaries",
             "ListPartitionSummaries",
             "ListGroupSummaries",
