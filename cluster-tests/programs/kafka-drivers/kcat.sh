@@ -34,12 +34,13 @@ case $verb in
       fi
       if [[ $command == send ]]; then
         # It reads whole blocks, and skips empty lines.
-        { printf '%s value\n' $keys; printf '\n%.0s' {1..8192}; } >&3
-        echo done
+        read -ra words <<<"$keys"
+        { printf '%s value\n' "${words[@]}"; printf '\n%.0s' {1..8192}; } >&3
+        echo "done"
       else
-        [[ $command == commit ]] || kill $open
+        [[ $command == commit ]] || kill "$open"
         exec 3>&-
-        if wait $open; then echo done; else echo failed; fi
+        if wait "$open"; then echo "done"; else echo failed; fi
         unset open
       fi
     done

@@ -21,6 +21,7 @@ import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
 import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.CommitInTransactionRequest;
+import io.quorate.v1.CommitInTransactionResponse;
 import io.quorate.v1.CommitRequest;
 import io.quorate.v1.CommitResponse;
 import io.quorate.v1.DeleteGroupRequest;
@@ -116,10 +117,11 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
     }
 
     @Override
-    public void commitInTransaction(CommitInTransactionRequest request, StreamObserver<CommitResponse> client) {
+    public void commitInTransaction(
+            CommitInTransactionRequest request, StreamObserver<CommitInTransactionResponse> client) {
         serve(
                 client,
-                GroupResponses::committed,
+                (List<Long> staged) -> CommitInTransactionResponse.getDefaultInstance(),
                 (groups, answer) -> groups.stage(
                         GroupArguments.commit(request.getCommit()),
                         new TransactionRef(request.getTransactionalId(), true),
