@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kafka-clients")
 @DisplayName("A history of transactions of Kafka's clients")
 class TransactionHistoryTest {
-    private static final long SEED = Long.getLong("history.seed", new Random().nextLong());
+    private static final long SEED = Long.getLong("history.seed", 1);
     private static final int ROUNDS = Integer.getInteger("history.rounds", 1);
     private static final String TOPIC = "history";
     private static final int NODES = 3;

@@ -7,9 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -53,8 +54,21 @@ public final class HoldingInterceptor implements ProducerInterceptor<Object, Obj
         } catch (IOException unwritable) {
             throw new UncheckedIOException(unwritable);
         }
-        while (!Files.notExists(file)) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+        awaitDeletion(file);
+    }
+
+    private void awaitDeletion(Path file) {
+        try (WatchService watch = file.getFileSystem().newWatchService()) {
+            directory.register(watch, StandardWatchEventKinds.ENTRY_DELETE);
+            while (!Files.notExists(file)) {
+                WatchKey changed = watch.take();
+                changed.pollEvents();
+                changed.reset();
+            }
+        } catch (IOException unwatchable) {
+            throw new UncheckedIOException(unwatchable);
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
         }
     }
 

@@ -55,7 +55,8 @@ record TransactionCoordinatorType(
     public Payload entry(TransactionStateMachine machine, List<Payload> commands) {
         TransactionCommands.Builder entry =
                 TransactionCommands.newBuilder().setTimeSure(node.time().isSure());
-        commands.forEach(command -> entry.addCommands(ByteString.copyFrom(command.asReadOnlyBuffer())));
+        commands.forEach(command -> entry.addCommands(TransactionStateMachine.parse(
+                TransactionCommand.parser(), ByteString.copyFrom(command.asReadOnlyBuffer()))));
         return Payload.wrap(entry.build().toByteArray());
     }
 

@@ -98,9 +98,11 @@ final class TransactionStateMachine implements StateMachine {
                     + ", which does not belong in the log of a coordinator or was written by a newer release");
         }
         TransactionCommands batch = parse(TransactionCommands.parser(), payloadOf(entry));
-        List<TransactionCommand> commands = batch.getCommandsList().stream()
-                .map(TransactionStateMachine::parseCommand)
-                .toList();
+        List<TransactionCommand> commands = batch.getCommandsList();
+        if (commands.stream()
+                .anyMatch(command -> command.getCommandCase() == TransactionCommand.CommandCase.COMMAND_NOT_SET)) {
+            throw new UnreadableLogException("a command about a transaction is of a kind that a newer release wrote");
+        }
         if (Breaks.lieBetween(appliedTerm, entry.term())) {
             List.copyOf(ids.values()).forEach(id -> put(TransactionRules.afterBreak(id)));
         }
@@ -118,15 +120,7 @@ final class TransactionStateMachine implements StateMachine {
                 : ByteString.EMPTY;
     }
 
-    private static TransactionCommand parseCommand(ByteString bytes) {
-        TransactionCommand command = parse(TransactionCommand.parser(), bytes);
-        if (command.getCommandCase() == TransactionCommand.CommandCase.COMMAND_NOT_SET) {
-            throw new UnreadableLogException("a command about a transaction is of a kind that a newer release wrote");
-        }
-        return command;
-    }
-
-    private static <M> M parse(Parser<M> parser, ByteString bytes) {
+    static <M> M parse(Parser<M> parser, ByteString bytes) {
         try {
             return parser.parseFrom(bytes);
         } catch (InvalidProtocolBufferException malformed) {

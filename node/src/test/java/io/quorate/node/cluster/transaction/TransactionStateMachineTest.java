@@ -45,7 +45,7 @@ class TransactionStateMachineTest {
     private void applyTo(TransactionStateMachine target, TransactionCommand command) {
         byte[] entry = TransactionCommands.newBuilder()
                 .setTimeSure(true)
-                .addCommands(command.toByteString())
+                .addCommands(command)
                 .build()
                 .toByteArray();
         target.apply(new LogEntry(new EntryId(1, ++index), EntryType.COMMAND, 0, 0, 1_000, Payload.wrap(entry)));
