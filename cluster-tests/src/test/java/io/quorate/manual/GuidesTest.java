@@ -118,7 +118,10 @@ class GuidesTest {
             } else if (block.notRun().isEmpty() && block.language().equals("java")) {
                 program.add(block.text());
             } else if (isCommands(block)) {
-                tests.add(DynamicTest.dynamicTest(place, () -> check(block, cluster.run(block.text()))));
+                tests.add(DynamicTest.dynamicTest(place, () -> {
+                    awaitLeadersBefore(block);
+                    check(block, cluster.run(block.text()));
+                }));
             }
         }
         if (!program.isEmpty()) {
@@ -128,6 +131,13 @@ class GuidesTest {
                             directory, program.stream().map(cluster::here).toList())));
         }
         return DynamicContainer.dynamicContainer(guide, tests);
+    }
+
+    /** The block expects a healthy cluster, and a topic that the page before it has made may still elect its leaders. */
+    private static void awaitLeadersBefore(CodeBlock block) throws Exception {
+        if (block.text().startsWith("quorate cluster status")) {
+            cluster.run("until quorate cluster status; do :; done");
+        }
     }
 
     private static boolean isCommands(CodeBlock block) {
