@@ -47,7 +47,7 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
     private static final int PAGE_BYTES = 1 << 20;
     private static final int MAX_EXPIRED_AT_ONCE = 1_000;
 
-    /** What this leader knows of a transaction beyond its state. */
+    /** This leader keeps these facts of a transaction only in its memory. */
     private static final class Known {
         final long number;
         final long knownNanos;
