@@ -43,6 +43,7 @@ final class TransactionStateMachine implements StateMachine {
     private final NavigableMap<String, TransactionalId> ids = new TreeMap<>();
     private final Shares unfinished;
     private final Shares participants;
+    private final PartitionShares inPartitions;
     private long appliedTerm;
 
     TransactionStateMachine(
@@ -51,6 +52,7 @@ final class TransactionStateMachine implements StateMachine {
         this.onResults = onResults;
         this.unfinished = new Shares("unfinished transactions", settings.maxNames());
         this.participants = new Shares("partitions in transactions", settings.maxParticipants());
+        this.inPartitions = new PartitionShares(settings);
     }
 
     @Nullable
@@ -177,13 +179,16 @@ final class TransactionStateMachine implements StateMachine {
                 .setBeganMs(entry.timestampMillis())
                 .setTimeSure(isTimeSure)
                 .build();
-        return TransactionRules.enlist(id, command.getEnlist(), opened).flatMap(next -> ifThereIsRoom(id, next));
+        return TransactionRules.enlist(id, command.getEnlist(), opened)
+                .flatMap(next -> ifThereIsRoom(id, command.getEnlist(), next));
     }
 
-    private Result<TransactionalId> ifThereIsRoom(TransactionalId id, TransactionalId next) {
+    private Result<TransactionalId> ifThereIsRoom(
+            TransactionalId id, TransactionCommand.Enlist enlist, TransactionalId next) {
         return unfinished
                 .whyNot(id.getUser(), id.hasOpen() ? 0 : 1)
                 .or(() -> participants.whyNot(id.getUser(), countParticipants(next) - countParticipants(id)))
+                .or(() -> inPartitions.whyNot(id, enlist.getParticipantsList()))
                 .<Result<TransactionalId>>map(Result.Refused::new)
                 .orElse(new Result.Ok<>(next));
     }
@@ -214,6 +219,7 @@ final class TransactionStateMachine implements StateMachine {
     private void count(TransactionalId id, int sign) {
         unfinished.add(id.getUser(), TransactionRules.isFinished(id) ? 0 : sign);
         participants.add(id.getUser(), sign * countParticipants(id));
+        inPartitions.count(id, sign);
     }
 
     private static int countParticipants(TransactionalId id) {

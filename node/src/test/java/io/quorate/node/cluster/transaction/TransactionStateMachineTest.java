@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 @DisplayName("A coordinator of transactions")
 class TransactionStateMachineTest {
-    private static final TransactionSettings SMALL = new TransactionSettings(1, 8, 100, 1, 1, 1, 1);
+    private static final TransactionSettings SMALL = new TransactionSettings(1, 8, 100, 1, 1, 100, 1);
 
     private final List<Result<TransactionalId>> results = new ArrayList<>();
     private TransactionStateMachine machine = machineWith(SMALL);
@@ -78,6 +78,42 @@ class TransactionStateMachineTest {
         IntStream.range(1, 4).forEach(number -> assertInstanceOf(Result.Ok.class, enlist("g" + number, 1)));
         assertTrue(enlist("g4", 1).isRefusedAs(Reason.LIMIT_REACHED));
         assertInstanceOf(Result.Ok.class, enlist("m", 25));
+    }
+
+    /** Opens transactions in partition 1 until one is refused, and returns how many are open. */
+    private long fillPartition(String user) {
+        return IntStream.rangeClosed(1, TransactionSettings.DEFAULT.maxOpen())
+                .mapToObj(number -> user + "-" + number)
+                .takeWhile(name -> init(user, name).flatMap(id -> enlist(name, 1)) instanceof Result.Ok)
+                .count();
+    }
+
+    @Test
+    @DisplayName(
+            "gives a user so few transactions in one partition that all coordinators together leave half of it free")
+    void shareOfPartition() {
+        machine = machineWith(TransactionSettings.DEFAULT);
+
+        long share = fillPartition("greedy");
+
+        assertEquals(62, share);
+        assertTrue(share * TransactionSettings.DEFAULT.partitions() <= TransactionSettings.DEFAULT.maxOpen() / 2);
+        assertEquals(share, fillPartition("modest"));
+        assertEquals(TransactionSettings.DEFAULT.maxOpen(), fillPartition(""), "without users");
+    }
+
+    @Test
+    @DisplayName(
+            "lets a user with a full share of one partition use others, and frees the share when a transaction ends")
+    void fullShareOfPartition() {
+        machine = machineWith(TransactionSettings.DEFAULT);
+        fillPartition("greedy");
+        init("greedy", "next");
+
+        assertInstanceOf(Result.Ok.class, enlist("greedy-1", 2));
+        assertTrue(enlist("next", 1).isRefusedAs(Reason.LIMIT_REACHED));
+        init("greedy", "greedy-1");
+        assertInstanceOf(Result.Ok.class, enlist("next", 1));
     }
 
     @Test

@@ -223,7 +223,6 @@ public final class Group {
 
     private void count(long partition, int sign) {
         usage.offsets += hasRoomFor(partition) ? sign : 0;
-        usage.overlaps += sign * Math.max(0, stagedIn(partition).size() - 1);
         for (Staged each : stagedIn(partition)) {
             usage.textBytes += sign * each.textBytes();
         }

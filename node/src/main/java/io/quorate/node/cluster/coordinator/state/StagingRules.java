@@ -6,6 +6,7 @@ import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TransactionRefusals;
 import io.quorate.node.cluster.coordinator.state.Command.NewOffset;
 import io.quorate.node.cluster.coordinator.state.Group.Staged;
 import io.quorate.node.cluster.coordinator.state.Group.StoredOffset;
@@ -21,6 +22,9 @@ import java.util.TreeMap;
  * from its arrival on. So a later commit wins, although the transaction ends after that.
  */
 final class StagingRules {
+
+    /** The limit is for each partition of each group, so that no group can use it up for another. */
+    private static final int MAX_TRANSACTIONS = 2;
 
     private StagingRules() {}
 
@@ -82,16 +86,25 @@ final class StagingRules {
         int more = (int) added.keySet().stream()
                 .filter(partition -> !group.hasRoomFor(partition))
                 .count();
-        int overlaps = (int) added.entrySet().stream()
-                .filter(each -> group.staged().containsKey(each.getKey())
-                        && group.stagedIn(each.getKey()).stream()
-                                .noneMatch(earlier -> isOf(each.getValue().transaction(), earlier)))
-                .count();
         long moreBytes = added.values().stream().mapToLong(Staged::textBytes).sum();
         return group.usage()
                 .whyNoOffsets(group, more)
-                .or(() -> group.usage().whyNoOverlaps(group, overlaps))
+                .or(() -> whyCrowded(group, added))
                 .or(() -> group.usage().whyNoText(group, moreBytes));
+    }
+
+    private static Optional<Refusal> whyCrowded(Group group, SortedMap<Long, Staged> added) {
+        return added.entrySet().stream()
+                .map(each -> group.stagedIn(each.getKey()).stream()
+                        .filter(earlier -> !isOf(each.getValue().transaction(), earlier))
+                        .count())
+                .filter(others -> others >= MAX_TRANSACTIONS)
+                .findFirst()
+                .map(others -> TransactionRefusals.limit(
+                        "group \"" + group.name() + "\"",
+                        "open transactions with an offset for one partition",
+                        others + 1,
+                        MAX_TRANSACTIONS));
     }
 
     /** Returns whether the transaction had offsets in this group. */

@@ -27,10 +27,6 @@ public final class Usage {
 
     int members;
     int offsets;
-
-    /** The staged offsets beyond the first of each partition. That one always fits, so no group can stop another. */
-    int overlaps;
-
     int owners;
     long textBytes;
 
@@ -54,10 +50,6 @@ public final class Usage {
 
     Optional<Refusal> whyNoOffsets(Group group, int more) {
         return exceeds(group, "offsets", offsets + more, MAX_OFFSETS);
-    }
-
-    Optional<Refusal> whyNoOverlaps(Group group, int more) {
-        return exceeds(group, "offsets that a second open transaction has staged", overlaps + more, MAX_OFFSETS);
     }
 
     Optional<Refusal> whyNoOwners(Group group, int more) {

@@ -132,25 +132,30 @@ class StagingRulesTest {
         full.accepts(end(2, true));
 
         Usage usage = full.group().usage();
-        assertEquals(List.of(Usage.MAX_OFFSETS, 0, 0L), List.of(usage.offsets, usage.overlaps, usage.textBytes));
+        assertEquals(List.of(Usage.MAX_OFFSETS, 0L), List.of(usage.offsets, usage.textBytes));
     }
 
     @Test
-    @DisplayName("is taken as the only one of its partition, however many offsets another group has staged")
+    @DisplayName("is taken from two transactions for each partition, however many offsets another group has staged")
     void otherGroupCannotFill() {
         AppliedGroups full = new AppliedGroups(false).widen();
         Command many = new Command.Commit(
                 "greedy",
                 "",
                 0,
-                LongStream.rangeClosed(1, Usage.MAX_OFFSETS / 4)
+                LongStream.rangeClosed(1, Usage.MAX_OFFSETS - 1)
                         .mapToObj(partition -> new NewOffset(partition, 1, 0, ""))
                         .toList());
-        LongStream.rangeClosed(1, 5).forEach(producerId -> full.accepts(stage(producerId, many)));
-        full.refuses(Reason.LIMIT_REACHED, stage(6, many));
+        full.accepts(stage(1, many));
+        full.accepts(stage(2, many));
+        full.refuses(Reason.LIMIT_REACHED, stage(3, many));
 
-        full.accepts(stage(7, replace(4)));
-        full.accepts(stage(7, replace(5)));
+        full.accepts(stage(4, replace(4)));
+        full.accepts(stage(5, replace(5)));
+        full.accepts(stage(5, replace(6)));
+        full.refuses(Reason.LIMIT_REACHED, stage(6, replace(7)));
+        full.accepts(end(4, false));
+        full.accepts(stage(6, replace(7)));
     }
 
     @Test
