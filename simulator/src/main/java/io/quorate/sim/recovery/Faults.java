@@ -81,7 +81,7 @@ final class Faults {
         }
     }
 
-    private void fill(UncheckedNode node) {
+    void fill(UncheckedNode node) {
         cluster.note(node.id(), "! its disk is full");
         full.add(node.id());
         node.disk().leaveFree(cluster.oneIn(3) ? 0 : LITTLE_BYTES);
@@ -151,6 +151,8 @@ final class Faults {
                 start(node);
             }
         }
+        // A fault may follow at once. It is news to the leaders, who hear that the node has recovered.
+        observe();
     }
 
     /** Call after each step. */

@@ -35,7 +35,7 @@ final class HealthChecker {
     private record Voter(long groupId, long term, NodeId member) {}
 
     /**
-     * @param isFit whether the voter only lags. A voter that returns from a fault gets new time to catch up
+     * @param isFit whether its node works. A voter that returns from a fault gets new time to open its log and catch up
      * @param awaitedIndex the voter counts again once it has this entry
      */
     private record Absence(long sinceMillis, boolean isFit, long awaitedIndex) {}
@@ -130,15 +130,15 @@ final class HealthChecker {
         UncheckedNode node = cluster.nodeOf(voter.member());
         boolean isFit = !faults.isSick(node)
                 && cluster.network.isOpen(
-                        node.id(), cluster.nodeOf(leader.self()).id())
-                && node.replica(voter.groupId()).isPresent();
+                        node.id(), cluster.nodeOf(leader.self()).id());
         Absence absence = Optional.ofNullable(absences.get(voter))
                 .filter(earlier -> earlier.isFit() == isFit)
                 .orElseGet(() -> new Absence(cluster.time.nowMillis(), isFit, leader.commitIndex()));
         boolean lags = leader.followers().stream()
                 .anyMatch(follower ->
                         follower.follower().equals(voter.member()) && follower.matchIndex() < absence.awaitedIndex());
-        return isFit && !lags ? Optional.empty() : Optional.of(absence);
+        boolean isOpen = node.replica(voter.groupId()).isPresent();
+        return isFit && isOpen && !lags ? Optional.empty() : Optional.of(absence);
     }
 
     /** Asks a node for the status, and checks the answer when it comes. */

@@ -204,6 +204,8 @@ public final class OperatorRun {
             sendCommands();
             if (cluster.oneIn(3)) {
                 faults.end();
+                // The next fault may follow at once, and the nodes need their time to notice it.
+                health.observe();
             }
         }
     }
