@@ -31,38 +31,45 @@ class PlotTest {
     private static final int SEEDS_MAX = 20;
 
     /** The rare states that each plot must reach. Random faults would need many more seeds. */
-    private static final Map<Plot, Set<RareState>> ARRANGED = Map.of(
-            Plot.OLDER_DISK,
-            EnumSet.of(RareState.OLDER_DIRECTORY_FOUND_OUT, RareState.NODE_READMITTED),
-            Plot.EARLIER_CLUSTER,
-            EnumSet.of(RareState.EARLIER_CLUSTER_FOUND_OUT, RareState.READMISSION_OF_EARLIER_CLUSTER_FOUND_OUT),
-            Plot.GROWN_CLUSTER,
-            EnumSet.of(
-                    RareState.CLUSTER_GREW_FROM_ONE_NODE,
-                    RareState.GROWN_CLUSTER_SHRANK,
-                    RareState.SECOND_CLUSTER_FOUND_OUT,
-                    RareState.NODE_READMITTED),
-            Plot.LARGE_MESSAGES_LOST,
-            EnumSet.of(RareState.LEADER_GAVE_WAY),
-            Plot.SHARED_DAMAGE,
-            EnumSet.of(RareState.RECORD_ROTTED_ON_MAJORITY, RareState.RECORD_LOST_EVERYWHERE, RareState.LOSS_ACCEPTED),
-            Plot.SLOW_VOTES,
-            EnumSet.of(RareState.ELECTED_BY_SLOW_VOTES),
-            Plot.CLOSED_CLUSTER,
-            EnumSet.of(
-                    RareState.STREAM_REFUSED_WITHOUT_ACCESS,
-                    RareState.SESSION_SLOWED_BY_QUOTA,
-                    RareState.ACTION_AUDITED,
-                    RareState.REFUSAL_AUDITED),
-            Plot.STALLED_LEADER,
-            EnumSet.of(RareState.LEADER_GAVE_UP_FOR_ITS_DISK),
-            Plot.STRANDED_LEADER,
-            EnumSet.of(
-                    RareState.SNAPSHOT_OVER_UNCOMMITTED_TAIL,
-                    RareState.SNAPSHOT_WITHIN_CONFLICTING_TAIL,
-                    RareState.CRASHED_WHILE_REPLACING_LOG),
-            Plot.WRONG_CLOCKS,
-            EnumSet.of(RareState.LED_WITH_WRONG_CLOCK, RareState.FOUND_BY_TRUE_TIME));
+    private static final Map<Plot, Set<RareState>> ARRANGED = Map.ofEntries(
+            Map.entry(Plot.OLDER_DISK, EnumSet.of(RareState.OLDER_DIRECTORY_FOUND_OUT, RareState.NODE_READMITTED)),
+            Map.entry(
+                    Plot.EARLIER_CLUSTER,
+                    EnumSet.of(
+                            RareState.EARLIER_CLUSTER_FOUND_OUT, RareState.READMISSION_OF_EARLIER_CLUSTER_FOUND_OUT)),
+            Map.entry(
+                    Plot.GROWN_CLUSTER,
+                    EnumSet.of(
+                            RareState.CLUSTER_GREW_FROM_ONE_NODE,
+                            RareState.GROWN_CLUSTER_SHRANK,
+                            RareState.SECOND_CLUSTER_FOUND_OUT,
+                            RareState.NODE_READMITTED)),
+            Map.entry(Plot.LARGE_MESSAGES_LOST, EnumSet.of(RareState.LEADER_GAVE_WAY)),
+            Map.entry(
+                    Plot.SHARED_DAMAGE,
+                    EnumSet.of(
+                            RareState.RECORD_ROTTED_ON_MAJORITY,
+                            RareState.RECORD_LOST_EVERYWHERE,
+                            RareState.LOSS_ACCEPTED)),
+            Map.entry(Plot.SLOW_VOTES, EnumSet.of(RareState.ELECTED_BY_SLOW_VOTES)),
+            Map.entry(
+                    Plot.CLOSED_CLUSTER,
+                    EnumSet.of(
+                            RareState.STREAM_REFUSED_WITHOUT_ACCESS,
+                            RareState.SESSION_SLOWED_BY_QUOTA,
+                            RareState.ACTION_AUDITED,
+                            RareState.REFUSAL_AUDITED)),
+            Map.entry(Plot.STALLED_LEADER, EnumSet.of(RareState.LEADER_GAVE_UP_FOR_ITS_DISK)),
+            Map.entry(
+                    Plot.STRANDED_LEADER,
+                    EnumSet.of(
+                            RareState.SNAPSHOT_OVER_UNCOMMITTED_TAIL,
+                            RareState.SNAPSHOT_WITHIN_CONFLICTING_TAIL,
+                            RareState.CRASHED_WHILE_REPLACING_LOG)),
+            Map.entry(Plot.WRONG_CLOCKS, EnumSet.of(RareState.LED_WITH_WRONG_CLOCK, RareState.FOUND_BY_TRUE_TIME)),
+            Map.entry(Plot.DEPOSED_COORDINATOR, EnumSet.of(RareState.PARTITION_LED_BESIDE_DEPOSED_COORDINATOR)),
+            Map.entry(Plot.LAGGING_COORDINATOR, EnumSet.of(RareState.TRANSACTION_OPEN_BEYOND_REGISTRY)),
+            Map.entry(Plot.LATE_OFFSETS, EnumSet.of(RareState.OFFSETS_ARRIVED_AFTER_ELECTION)));
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")

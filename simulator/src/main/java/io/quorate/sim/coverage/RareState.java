@@ -234,6 +234,12 @@ public enum RareState {
     ZOMBIE_FENCED,
     /** A classic end came on a connection that was older than the open transaction. */
     OLD_CONNECTION_REFUSED,
+    /** A node led a partition with an open transaction, and believed to lead a coordinator that had a successor. */
+    PARTITION_LED_BESIDE_DEPOSED_COORDINATOR(3_000),
+    /** A transaction was open in a partition that the registry beside a coordinator did not know. */
+    TRANSACTION_OPEN_BEYOND_REGISTRY(3_000),
+    /** A new coordinator of groups got the offsets of an earlier transaction, between those of the next and its end. */
+    OFFSETS_ARRIVED_AFTER_ELECTION(3_000),
     ABORTED_RECORDS_SKIPPED,
     /** A committed reader skipped records whose abort is in a page. */
     PAGED_RECORDS_SKIPPED,

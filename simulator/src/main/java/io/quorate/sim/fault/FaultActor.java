@@ -101,6 +101,8 @@ public final class FaultActor {
                 network.flip(fault.intOf("node"), fault.intOf("peer"), fault.longOf("where"));
             }
             case NARROW -> whenUp(fault, node -> narrow(node, fault));
+            case ECHO ->
+                whenUp(fault, node -> network.echo(node.id().value(), fault.longOf("group"), fault.intOf("for")));
             case SLOW_DISKS -> slowDisks(fault);
             case HANG -> hang(fault);
             case FILL -> fill(fault);

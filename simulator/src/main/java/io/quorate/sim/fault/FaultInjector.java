@@ -206,6 +206,10 @@ public final class FaultInjector {
         active = false;
     }
 
+    boolean isActive() {
+        return active;
+    }
+
     /** All faults so far, in order. */
     public List<Fault> injected() {
         return List.copyOf(injected);

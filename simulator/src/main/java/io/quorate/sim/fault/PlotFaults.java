@@ -2,11 +2,13 @@
 package io.quorate.sim.fault;
 
 import io.quorate.raft.Prng;
+import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.Fault;
 import io.quorate.sim.scenario.Fault.Kind;
 import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.time.VirtualTime;
+import io.quorate.sim.workload.Clients;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -33,12 +35,13 @@ public final class PlotFaults {
     private final Plot plot;
     private final SimulationOptions options;
     private final Supplier<List<Integer>> leaders;
-    private final int machines;
+    private final List<SimulatedNode> nodes;
+    private final Clients clients;
     private final BooleanSupplier grown;
     private final Prng prng;
 
     /**
-     * @param machines the number of machines, in service or not
+     * @param nodes all machines, in service or not
      * @param leaders ids of the nodes that lead a partition now
      * @param grown whether a cluster that grows has its final shape
      */
@@ -46,11 +49,13 @@ public final class PlotFaults {
             VirtualTime time,
             Plot plot,
             SimulationOptions options,
-            int machines,
+            List<SimulatedNode> nodes,
+            Clients clients,
             Supplier<List<Integer>> leaders,
             BooleanSupplier grown,
             Prng prng) {
-        this.machines = machines;
+        this.nodes = nodes;
+        this.clients = clients;
         this.grown = grown;
         this.time = time;
         this.plot = plot;
@@ -63,7 +68,7 @@ public final class PlotFaults {
         if (!plot.fits(options)) {
             return;
         }
-        PlotContext context = new PlotContext(time, options, machines, leaders, prng, injector);
+        PlotContext context = new PlotContext(time, options, nodes.size(), leaders, prng, injector);
         switch (plot) {
             case NONE -> {}
             case OLDER_DISK -> new BackupFaults(context).older();
@@ -72,6 +77,9 @@ public final class PlotFaults {
             case SLOW_VOTES -> new ProgressFaults(context).slowDisks();
             case STALLED_LEADER -> new ProgressFaults(context).hangDisks();
             case CLOSED_CLUSTER -> after(prng.nextInt(CALM_MILLIS_MAX), () -> outlastLease(context));
+            case DEPOSED_COORDINATOR -> new CoordinatorFaults(context, nodes, clients).depose();
+            case LAGGING_COORDINATOR -> new CoordinatorFaults(context, nodes, clients).holdRegistryBack();
+            case LATE_OFFSETS -> new CoordinatorFaults(context, nodes, clients).moveGroups();
             case SHARED_DAMAGE -> new DamageFaults(context).start();
             case GROWN_CLUSTER -> new FounderFaults(context, grown).start();
             case STRANDED_LEADER -> after(FIRST_MILLIS, () -> strand(injector));

@@ -16,9 +16,13 @@ import io.quorate.sim.scenario.SimulationOptions.NetworkOptions;
 import io.quorate.sim.time.TraceHash;
 import io.quorate.sim.time.VirtualLoop;
 import io.quorate.sim.time.VirtualTime;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +43,10 @@ public final class SimulatedNetwork {
         void onArrival(NodeId from, NodeId to, PeerMessage message);
     }
 
+    /** @param repeated the peers of which a message is being repeated */
+    private record Echo(int node, long groupId, long untilMillis, Set<Integer> repeated) {}
+
+    private static final int ECHO_EVERY_MILLIS = 15;
     private static final int RECONNECT_MILLIS_MAX = 150;
     private static final int SILENCE_NOTICED_MILLIS_MAX = 3_000;
     private static final int LATE_EXCHANGE_MILLIS_MAX = 400;
@@ -63,6 +71,7 @@ public final class SimulatedNetwork {
     private final int[][] connection;
 
     private final Traffic[] sentBy;
+    private final List<Echo> echoes = new ArrayList<>();
     private final long calmNanos;
 
     private int lateExchangePermille;
@@ -140,6 +149,31 @@ public final class SimulatedNetwork {
         nextFlip[from][to] = where;
     }
 
+    /** See {@code Fault.Kind.ECHO}. */
+    public void echo(int node, long groupId, int forMillis) {
+        Echo echo = new Echo(node, groupId, time.nowMillis() + forMillis, new TreeSet<>());
+        echoes.add(echo);
+        time.schedule(millis(forMillis), "net-echo-ends", () -> echoes.remove(echo));
+    }
+
+    /** Whether the message is lost. The first one of a peer is not, and gets its copies here. */
+    private boolean isLostIn(Echo echo, int from, int to, PeerMessage message, byte[] bytes) {
+        if (!(message instanceof PeerMessage.ForGroup raft) || raft.groupId() != echo.groupId()) {
+            return to == echo.node() && message instanceof PeerMessage.Status;
+        }
+        if (to != echo.node()) {
+            return from == echo.node() && echo.repeated().contains(to);
+        }
+        if (!echo.repeated().add(from)) {
+            return true;
+        }
+        int leftMillis = (int) (echo.untilMillis() - time.nowMillis());
+        for (int copies = leftMillis / ECHO_EVERY_MILLIS; copies > 0; copies--) {
+            transmit(from, to, bytes, true, leftMillis);
+        }
+        return false;
+    }
+
     /** Delays this share of the questions and answers between nodes, or a copy of them. Raft's messages pass as before. */
     public void delayExchanges(int permille) {
         lateExchangePermille = permille;
@@ -154,6 +188,7 @@ public final class SimulatedNetwork {
     /** Ends all network faults. The nodes reconnect by themselves. */
     public void makeReliable() {
         faulty = false;
+        echoes.clear();
         for (boolean[] row : cut) {
             Arrays.fill(row, false);
         }
@@ -286,6 +321,11 @@ public final class SimulatedNetwork {
         sentBy[from] = sentBy[from].plus(Traffic.of(message, bytes.length));
         if (bytes.length - FrameHeader.BYTES > largestBytes[from][to]) {
             return;
+        }
+        for (Echo echo : echoes) {
+            if (isLostIn(echo, from, to, message, bytes)) {
+                return;
+            }
         }
         if (lateExchangePermille > 0 && message instanceof PeerMessage.Exchange && happens(lateExchangePermille)) {
             transmit(from, to, bytes, true, LATE_EXCHANGE_MILLIS_MAX);

@@ -42,6 +42,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -569,11 +570,14 @@ public final class SimulatedNode {
 
     /** Whether the node leads a partition now. The registry and the internal topics do not count. */
     public boolean leadsPartition() {
-        return api().isPresent()
-                && api().get().view().localGroups().stream()
-                        .anyMatch(group -> group.groupId() > 0
-                                && !group.topic().startsWith("@")
-                                && group.role() == ClusterView.ReplicaRole.LEADER);
+        return leading().anyMatch(group -> !group.topic().startsWith("@"));
+    }
+
+    /** The replicas on this node that believe to lead. The registry is not among them. */
+    public Stream<ClusterView.GroupView> leading() {
+        return api().stream()
+                .flatMap(api -> api.view().localGroups().stream())
+                .filter(group -> group.groupId() > 0 && group.role() == ClusterView.ReplicaRole.LEADER);
     }
 
     private void note(String text) {

@@ -201,7 +201,8 @@ public final class Simulation {
                 : Optional.empty();
         table.ifPresent(workload::giveFirstTopicTo);
         transactions = scenario.hasTransactions()
-                ? Optional.of(new TransactionClients(nodes, workload, clients, consumers.isEmpty(), transactionPrng))
+                ? Optional.of(new TransactionClients(
+                        nodes, workload, clients, consumers.isEmpty(), scenario.plot(), transactionPrng))
                 : Optional.empty();
         transactions.ifPresent(workload::add);
         if (scenario.hasTransactions() && !scenario.reductions().contains(Reduction.NO_LATE_MESSAGES)) {
@@ -250,7 +251,8 @@ public final class Simulation {
                         time,
                         scenario.plot(),
                         options,
-                        nodes.size(),
+                        nodes,
+                        clients,
                         this::leadersOfPartitions,
                         () -> growth.filter(Growth::isGrown).isPresent(),
                         plotPrng.split()));

@@ -52,6 +52,11 @@ public record Fault(long atNanos, Kind kind, List<Long> arguments) {
         FLIP("node", "peer", "where"),
         /** Messages larger than {@code bytes} are lost between a node and all others. */
         NARROW("node", "bytes", "for", "within"),
+        /**
+         * A node gets no news of one group. Its messages of that group are lost both ways, and so are the statuses of
+         * its peers. Only one old message of each peer arrives again and again, so a leader believes that it still leads.
+         */
+        ECHO("node", "group", "for"),
         /** A disk does not answer. Node 0 means all disks, as on shared storage. */
         HANG("node", "for"),
         /** Each flush of every disk takes {@code by} ms longer. */

@@ -41,7 +41,19 @@ public enum Plot {
      * The cluster has users with quotas, whose rules and tokens are revoked. One node is cut off or paused for longer than
      * it may serve by its old rights.
      */
-    CLOSED_CLUSTER(100);
+    CLOSED_CLUSTER(100),
+    /**
+     * A coordinator of transactions is deposed and does not learn of it. Its node leads a partition, or takes one over
+     * with an open transaction, and asks it.
+     */
+    DEPOSED_COORDINATOR(10),
+    /** The registry on the node of a coordinator stands still, while transactions write to topics that are new. */
+    LAGGING_COORDINATOR(10),
+    /**
+     * The coordinator of a group changes between the offsets of a classic transaction and its commit. The new one then
+     * gets the offsets of an earlier transaction.
+     */
+    LATE_OFFSETS(10);
 
     /** Plots need at least this many replicas, so that a majority survives the loss of one. */
     public static final int REPLICAS_MIN = 3;
@@ -69,6 +81,8 @@ public enum Plot {
             case LARGE_MESSAGES_LOST, SLOW_VOTES, STALLED_LEADER -> drawn.calm().trimmingSoon();
             case SHARED_DAMAGE -> drawn.calm();
             case CLOSED_CLUSTER -> (prng.nextInt(3) == 0 ? drawn.calm() : drawn).outlastingLeases();
+            case DEPOSED_COORDINATOR, LATE_OFFSETS -> drawn.electingSoon(false);
+            case LAGGING_COORDINATOR -> drawn.electingSoon(true);
             case WRONG_CLOCKS -> base.keepingForAnHour();
             case GROWN_CLUSTER -> base.trimmingSoon().growingFrom(prng.nextInt(3) > 0 ? 1 : 3);
         };
@@ -76,7 +90,14 @@ public enum Plot {
 
     /** Whether the plot can happen with these options. A cluster that grows gets its replicas later. */
     public boolean fits(SimulationOptions options) {
-        return this == GROWN_CLUSTER || this == CLOSED_CLUSTER || options.replicationFactor() >= REPLICAS_MIN;
+        return this == GROWN_CLUSTER
+                || this == CLOSED_CLUSTER
+                || needsTransactions()
+                || options.replicationFactor() >= REPLICAS_MIN;
+    }
+
+    boolean needsTransactions() {
+        return this == DEPOSED_COORDINATOR || this == LAGGING_COORDINATOR || this == LATE_OFFSETS;
     }
 
     /** The other plots have clients or faults that rely on whole batches in the log. */

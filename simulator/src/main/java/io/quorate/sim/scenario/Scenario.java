@@ -53,6 +53,7 @@ public record Scenario(
     public Scenario {
         reductions = reductions.isEmpty() ? EnumSet.noneOf(Reduction.class) : EnumSet.copyOf(reductions);
         faults = faults.map(List::copyOf);
+        hasTransactions |= plot.needsTransactions();
     }
 
     /** A scenario without a plot, consumer groups, compaction and transactions. */
@@ -68,7 +69,7 @@ public record Scenario(
                 .withTransactions(new Prng(seed ^ TRANSACTIONS_SALT).nextInt(TRANSACTIONS_IN_ONE_RUN_OF) == 0);
     }
 
-    /** A scenario in which the seed decides everything except the plot. It has no consumer groups, compaction or transactions. */
+    /** A scenario in which the seed decides everything except the plot. It has only the features that the plot needs. */
     public static Scenario ofSeed(long seed, Plot plot) {
         return new Scenario(
                 seed,

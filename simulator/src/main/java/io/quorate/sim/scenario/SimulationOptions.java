@@ -241,6 +241,24 @@ public record SimulationOptions(
         }
 
         /** The writers go on for seconds, and so through several steps of compaction. */
+        private WorkloadOptions impatient(boolean deleting) {
+            return new WorkloadOptions(
+                    producers,
+                    plainWriters,
+                    readers,
+                    batchesPerWriter,
+                    recordsMax,
+                    valueBytesMax,
+                    window,
+                    pauseMillisMax,
+                    SHORT_TIMEOUT_MILLIS,
+                    deleting,
+                    moveMillis,
+                    trimMillis,
+                    retentionBytes,
+                    nameGenerations);
+        }
+
         private WorkloadOptions writingSlowly() {
             return new WorkloadOptions(
                     producers,
@@ -300,6 +318,9 @@ public record SimulationOptions(
     private static final int CALM_LOOP_TURN_NANOS = 50_000;
     private static final int LONG_FAULTY_MILLIS = 8_000;
     private static final int GROWING_FAULTY_MILLIS = 14_000;
+    private static final int ELECTING_FAULTY_MILLIS = 5_000;
+    private static final int ELECTING_HOUSEKEEPING_MILLIS = 50;
+    private static final int SHORT_TIMEOUT_MILLIS = 100;
     private static final int SHORT_TICK_MILLIS = 10;
     private static final int SHORT_ELECTION_TIMEOUT_TICKS = 6;
     private static final int SMALL_SEGMENT_BYTES = 8 << 10;
@@ -493,6 +514,32 @@ public record SimulationOptions(
                 disk,
                 faults,
                 workload.trimmingEvery(TRIM_OFTEN_MILLIS),
+                blackout,
+                retentionMillis,
+                clockErrorMillisMax);
+    }
+
+    /** Three calm nodes whose groups are never idle, and clients that soon try another node. */
+    SimulationOptions electingSoon(boolean deletesTopics) {
+        SimulationOptions calm = calm();
+        return new SimulationOptions(
+                3,
+                topics,
+                partitions,
+                3,
+                ELECTING_FAULTY_MILLIS,
+                20,
+                new RaftConfig(10, 3, PLENTY_BYTES, PLENTY_BYTES, 256, PLENTY_BYTES, raft.tailBytes()),
+                logStore,
+                diskLimits,
+                ELECTING_HOUSEKEEPING_MILLIS,
+                PLENTY_BYTES,
+                calm.loopTurnNanosMax,
+                false,
+                calm.network,
+                calm.disk,
+                NO_FAULTS,
+                workload.impatient(deletesTopics),
                 blackout,
                 retentionMillis,
                 clockErrorMillisMax);

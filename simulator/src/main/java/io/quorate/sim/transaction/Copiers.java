@@ -52,7 +52,7 @@ final class Copiers {
         this.shared = shared;
         this.clients = shared.clients();
         this.prng = prng;
-        this.speaksKafka = prng.nextInt(2) == 0;
+        this.speaksKafka = prng.nextInt(2) == 0 || shared.mishaps().aimsAtElections();
     }
 
     void start() {

@@ -13,6 +13,7 @@ import io.quorate.sim.workload.ClientPort;
 import io.quorate.sim.workload.Clients;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,7 @@ final class Line {
     private final Clients clients;
     private final Mishaps mishaps;
     private final Prng prng;
+    private final Optional<Strays> strays;
 
     /** Copies of earlier requests. Each arrives right after the answer to a later one. */
     private final List<Runnable> held = new ArrayList<>();
@@ -43,6 +45,11 @@ final class Line {
     private int step;
 
     Line(Clients clients, Mishaps mishaps, Prng prng) {
+        this(clients, mishaps, Optional.empty(), prng);
+    }
+
+    Line(Clients clients, Mishaps mishaps, Optional<Strays> strays, Prng prng) {
+        this.strays = strays;
         this.clients = clients;
         this.mishaps = mishaps;
         this.prng = prng;
@@ -73,17 +80,19 @@ final class Line {
                 return;
             }
             ClientPort port = over.port();
-            mishaps.sendOrHold(
-                    port,
-                    () -> port.<T>ask(
-                            action,
-                            (grant, done) -> request.run(grant.node(), over.connection(), done),
-                            result -> port.reply(() -> ifFirst(mine, () -> onAnswer(result)))),
-                    () -> ifFirst(mine, () -> {
-                        isRepeated = true;
-                        reconnect(prng.nextInt(3) == 0 ? 0 : port.nodeId());
-                    }),
-                    held);
+            Runnable send = () -> port.<T>ask(
+                    action,
+                    (grant, done) -> request.run(grant.node(), over.connection(), done),
+                    result -> port.reply(() -> ifFirst(mine, () -> onAnswer(port, result))));
+            Runnable giveUp = () -> ifFirst(mine, () -> {
+                isRepeated = true;
+                reconnect(prng.nextInt(3) == 0 ? 0 : port.nodeId());
+            });
+            if (strays.isPresent() && strays.get().keeps(port, send)) {
+                giveUp.run();
+            } else {
+                mishaps.sendOrHold(port, send, giveUp, held);
+            }
         }
 
         /** A client of Kafka waits for the answer to ApiVersions before it sends anything else. */
@@ -106,12 +115,13 @@ final class Line {
             }
         }
 
-        private void onAnswer(Result<T> result) {
+        private void onAnswer(ClientPort port, Result<T> result) {
             if (!(result instanceof Result.Refused<T> refused) || !mayPass(refused.refusal())) {
                 if (!held.isEmpty() && prng.nextInt(2) == 0) {
                     held.remove(0).run();
                 }
-                answer.accept(result, isRepeated);
+                Runnable tell = () -> answer.accept(result, isRepeated);
+                strays.ifPresentOrElse(kept -> kept.beforeAnswer(port.nodeId(), tell), tell);
                 return;
             }
             Refusal refusal = refused.refusal();

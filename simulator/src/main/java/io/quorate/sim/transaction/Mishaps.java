@@ -15,9 +15,11 @@ final class Mishaps {
     private final Clients clients;
     private final Prng prng;
     private int percent;
+    private boolean aimsAtElections;
     private int underWay;
 
-    Mishaps(Clients clients, Prng prng) {
+    Mishaps(Clients clients, boolean aimsAtElections, Prng prng) {
+        this.aimsAtElections = aimsAtElections;
         this.clients = clients;
         this.prng = prng;
         this.percent = prng.nextInt(4) * 10;
@@ -25,6 +27,12 @@ final class Mishaps {
 
     void end() {
         percent = 0;
+        aimsAtElections = false;
+    }
+
+    /** Whether offsets become {@link Strays}. */
+    boolean aimsAtElections() {
+        return aimsAtElections;
     }
 
     boolean hasLateRequests() {

@@ -13,6 +13,7 @@ import io.quorate.sim.check.SentBatch;
 import io.quorate.sim.check.SentTransaction;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.machine.SimulatedNode;
+import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.SimulatedPartition;
 import io.quorate.sim.workload.SimulatedReader;
@@ -55,12 +56,13 @@ public final class TransactionClients implements Workload.Addition {
 
     /** @param mayUseGroups false if other clients choose the settings of consumer groups, with which offsets may expire */
     public TransactionClients(
-            List<SimulatedNode> nodes, Workload workload, Clients clients, boolean mayUseGroups, Prng prng) {
+            List<SimulatedNode> nodes, Workload workload, Clients clients, boolean mayUseGroups, Plot plot, Prng prng) {
         this.workload = workload;
         this.clients = clients;
         this.prng = prng;
-        this.shared = new Shared(clients, new Mishaps(clients, prng.split()), new TreeMap<>());
-        this.copiers = mayUseGroups && prng.nextInt(5) < 2
+        boolean hasLateOffsets = plot == Plot.LATE_OFFSETS;
+        this.shared = new Shared(clients, new Mishaps(clients, hasLateOffsets, prng.split()), new TreeMap<>());
+        this.copiers = mayUseGroups && (prng.nextInt(5) < 2 || hasLateOffsets)
                 ? Optional.of(new Copiers(workload, shared, prng.split()))
                 : Optional.empty();
         this.names = copiers.isPresent() ? 1 : 2 + prng.nextInt(2);

@@ -68,7 +68,8 @@ final class TransactionalProducer {
         this.clients = shared.clients();
         this.prng = prng;
         this.line = new Line(clients, shared.mishaps(), prng.split());
-        this.groupLine = new Line(clients, shared.mishaps(), prng.split());
+        this.groupLine = new Line(
+                clients, shared.mishaps(), Optional.of(new Strays(clients, shared.mishaps(), prng)), prng.split());
     }
 
     /** The transaction that has begun last. */

@@ -25,9 +25,6 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * <ul>
  *   <li>{@code LeaderTest}: a leader sends entries from its disk which have left its log
  *   <li>{@code ConditionalAppendTest}: a leader reports a conflict before a majority has confirmed it
- *   <li>{@code TransactionRacesTest}: a coordinator answers a participant in that way, or takes a new partition for a
- *       deleted one
- *   <li>{@code StagedOffsetsTest}: a new coordinator takes offsets from a connection that is older than its term
  * </ul>
  *
  * <pre>
