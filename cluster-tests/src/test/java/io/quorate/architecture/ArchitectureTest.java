@@ -58,6 +58,7 @@ class ArchitectureTest {
     /** The packages of a node's replication. Each uses only those before it. */
     private static final List<String> REPLICATION = List.of(
             "base",
+            "bucket",
             "sweep",
             "group",
             "disk",
@@ -66,6 +67,7 @@ class ArchitectureTest {
             "transaction",
             "partition",
             "keys",
+            "archive",
             "compaction",
             "repair",
             "hosting");
@@ -241,12 +243,13 @@ class ArchitectureTest {
                                 .dependOnClassesThat()
                                 .resideInAnyPackage("io.grpc..", "io.netty..", "org.eclipse.jetty..")),
                 rule(
-                        "below the protocols, only the cluster's floor uses protobuf, for what it stores and asks",
+                        "below the protocols, only the cluster's floor and the archive use protobuf, for what they store and ask",
                         noClasses()
                                 .that()
                                 .resideInAnyPackage(belowProtocols)
                                 .and()
-                                .resideOutsideOfPackage("io.quorate.node.cluster..")
+                                .resideOutsideOfPackages(
+                                        "io.quorate.node.cluster..", "io.quorate.node.replication.archive")
                                 .should()
                                 .dependOnClassesThat()
                                 .resideInAnyPackage(GRPC_AND_PROTOBUF)),
@@ -261,8 +264,10 @@ class ArchitectureTest {
                                 .and()
                                 .haveNameNotMatching(".*Codec(\\$.*)?")
                                 .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage(GRPC_AND_PROTOBUF)),
+                                // The registry only keeps that message for the archive.
+                                .dependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(GRPC_AND_PROTOBUF)
+                                        .and(describe("are not StoredArchive", type -> !type.getName()
+                                                .contains(".StoredArchive"))))),
                 rule(
                         "only the command line prints",
                         noClasses()

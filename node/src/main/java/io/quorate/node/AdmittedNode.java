@@ -12,6 +12,7 @@ import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.OwnStamps;
 import io.quorate.node.cluster.admission.PeerGuard;
+import io.quorate.node.cluster.archive.ClusterArchive;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.routing.ConsumerGroups;
 import io.quorate.node.cluster.coordinator.routing.KnownBreaks;
@@ -33,6 +34,7 @@ import io.quorate.node.cluster.security.runtime.LocalSecurity;
 import io.quorate.node.cluster.security.runtime.SecurityDuties;
 import io.quorate.node.cluster.transaction.Transactions;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.JournalUpkeep;
@@ -65,6 +67,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,6 +118,7 @@ final class AdmittedNode {
     private final NodeTicks ticks;
     private final Scrubber scrubber;
     private final Questions questions;
+    private final Optional<ClusterArchive> archive;
     private final Transactions transactions;
     private final ConsumerGroups groups;
     private final MissingLogs missingLogs;
@@ -139,6 +143,7 @@ final class AdmittedNode {
     AdmittedNode(
             NodeSettings settings,
             Seams seams,
+            Optional<ArchiveSetup> archiveSetup,
             GuardedLoop loop,
             DataDirectory directory,
             KnownPeers known,
@@ -239,7 +244,8 @@ final class AdmittedNode {
                 locator,
                 feature -> registry().features().isOn(feature),
                 observer,
-                () -> metadata().replica());
+                () -> metadata().replica(),
+                archiveSetup.map(setup -> this::findArchivedIndex));
         ReplicaContext context = host.context();
         ticked = context.turns().ticked();
         disk = context.disk();
@@ -272,6 +278,14 @@ final class AdmittedNode {
 
         replicas.checkSettingsWith(metadata::whenCurrent);
         all = new AllReplicas(metadata, replicas);
+        archive = archiveSetup.map(setup -> new ClusterArchive(
+                setup,
+                settings.clusterId(),
+                directories.segmentBytes(),
+                metadata(),
+                host.replicas(),
+                questions(),
+                seams.prng()));
         transactions = new Transactions(
                 settings.clientAddress(),
                 settings.transactions(),
@@ -358,6 +372,14 @@ final class AdmittedNode {
         return groups;
     }
 
+    private Questions questions() {
+        return questions;
+    }
+
+    private void findArchivedIndex(GroupName group, long wantedIndex, LongConsumer answer) {
+        archive.orElseThrow().findArchivedIndex(group, wantedIndex, answer);
+    }
+
     private boolean isDiskSlow() {
         return disk.isSlow();
     }
@@ -416,6 +438,7 @@ final class AdmittedNode {
     private void afterRegistryChanged() {
         journalUpkeep.check();
         groups.onRegistryChanged();
+        archive.ifPresent(ClusterArchive::onRegistryChanged);
         duties.onRegistryChanged();
     }
 
@@ -456,6 +479,7 @@ final class AdmittedNode {
         timers.repeat(Job.HOUSEKEEPING, settings.housekeepingMillis(), () -> {
             all.housekeep();
             groups.housekeep();
+            archive.ifPresent(ClusterArchive::housekeep);
             if (earlier.isRegistryCurrent()) {
                 missingLogs.check(registry());
             }
@@ -559,6 +583,7 @@ final class AdmittedNode {
         router.shutDown();
         groups.stop();
         transactions.stop();
+        archive.ifPresent(ClusterArchive::stop);
         loop.run(() -> all.stop(() -> journalUpkeep.close(() -> journal.close(onClosed))));
     }
 

@@ -12,6 +12,7 @@ import io.quorate.node.cluster.recovery.PlanFile;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.SecuritySetup;
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.disk.DiskWarnings;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionLog;
@@ -19,6 +20,7 @@ import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.Prng;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -115,6 +117,8 @@ public final class NodeRuntime {
 
     private Consumer<Sources> onAdmitted = sources -> {};
 
+    private Optional<ArchiveSetup> archive = Optional.empty();
+
     /** Null until {@link #start} has read the data directory. */
     private @Nullable StartedNode started;
 
@@ -139,6 +143,11 @@ public final class NodeRuntime {
         onAdmitted = listener;
     }
 
+    /** Gives the node an archive. Call it before {@link #start}. The caller closes the bucket. */
+    public void archiveInto(ArchiveSetup setup) {
+        archive = Optional.of(setup);
+    }
+
     /**
      * Locks and checks the data directory, recovers the registry and starts the transport. Replicas of partitions open
      * later, as the registry is applied. Call it once: on the event loop, or before the loop runs a task of this node.
@@ -156,7 +165,7 @@ public final class NodeRuntime {
             new PlanFile(seams.disk(), seams.dataDirectory()).checkNoneUnfinished();
             DiskWarnings.raise(warnings, seams.disk(), directory, settings.logStore());
             // Assigned first, because the transport may ask for the disk id while it starts.
-            started = new StartedNode(settings, seams, setup, directory, warnings, onAdmitted);
+            started = new StartedNode(settings, seams, setup, archive, directory, warnings, onAdmitted);
             started.start();
         } catch (RuntimeException e) {
             unlock(directory);

@@ -34,6 +34,7 @@ import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.cluster.security.runtime.LocalSecurity;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.disk.SetAsideWarning;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.seam.GuardedLoop;
@@ -77,6 +78,7 @@ final class StartedNode implements Transport.Receiver {
 
     private final NodeSettings settings;
     private final Seams seams;
+    private final Optional<ArchiveSetup> archive;
     private final DataDirectory directory;
     private final GuardedLoop loop;
     private final NodeTimers timers;
@@ -115,12 +117,14 @@ final class StartedNode implements Transport.Receiver {
             NodeSettings settings,
             Seams seams,
             SecuritySetup setup,
+            Optional<ArchiveSetup> archive,
             DataDirectory directory,
             NodeWarnings warnings,
             Consumer<Sources> onAdmitted) {
         this.onAdmitted = onAdmitted;
         this.settings = settings;
         this.seams = seams;
+        this.archive = archive;
         this.directory = directory;
         this.warnings = warnings;
         NodeId self = settings.nodeId();
@@ -360,6 +364,7 @@ final class StartedNode implements Transport.Receiver {
             AdmittedNode node = new AdmittedNode(
                     candidacies.settings(),
                     seams,
+                    archive,
                     loop,
                     directory,
                     records.durable(),

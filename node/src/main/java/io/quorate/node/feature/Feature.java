@@ -137,7 +137,10 @@ public enum Feature {
      * The registry has the internal topic of the coordinators of transactions. A partition that has taken part in one has
      * further commands, and its state has version 4.
      */
-    TRANSACTIONS(3);
+    TRANSACTIONS(3),
+
+    /** The registry names a folder in the archive. A base may have packs that are verbatim, or only in the bucket. */
+    ARCHIVE(3);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =

@@ -14,6 +14,7 @@ import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.compaction.BaseFiles;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -53,7 +54,8 @@ class FullManifestTest {
                         Pack.NO_OFFSET,
                         1,
                         1,
-                        1))
+                        1,
+                        Optional.empty()))
                 .toList();
         node.kill();
         packs.forEach(pack -> node.disk().plant(topic.files.baseDirectory().resolve(pack.name()), new byte[0]));

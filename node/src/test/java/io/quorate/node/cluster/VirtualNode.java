@@ -12,9 +12,11 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.SecuritySetup;
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.node.testing.MemoryBucket;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.io.IOException;
@@ -23,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Timer;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -32,6 +35,7 @@ import java.util.function.Function;
 final class VirtualNode {
     private static final long FLUSH_NANOS = 300_000;
     private static final long READ_NANOS = 100_000;
+    private static final long BUCKET_NANOS = 5_000_000;
 
     /** One run of the process. Its pending tasks are dropped when it dies. */
     private final class NodeProcess implements EventLoop {
@@ -166,6 +170,9 @@ final class VirtualNode {
     /** Takes effect at the next start. */
     SecuritySetup security = SecuritySetup.NONE;
 
+    /** Takes effect at the next start. */
+    MemoryBucket bucket;
+
     private NodeSettings settings;
     /** The disk as the process sees it. Takes effect at the next start. */
     Function<SimulatedDisk, Disk> seenDisk = plain -> plain;
@@ -262,6 +269,11 @@ final class VirtualNode {
                         observer,
                         onFatal),
                 security);
+        if (bucket != null) {
+            Executor calls = process.executor(BUCKET_NANOS);
+            runtime.archiveInto(new ArchiveSetup(
+                    bucket, calls, calls, ArchivedCluster.INTERVAL_MILLIS, ArchivedCluster.KEEP_MILLIS));
+        }
         runtime.whenAdmitted(onAdmitted.andThen(sources -> process.sources = sources));
         runtime.start();
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.security.AccessChange;
@@ -27,7 +28,8 @@ public sealed interface Change {
         ALTER_SETTINGS,
         DRAIN_NODE,
         RESTART_STEP,
-        RECOVER
+        RECOVER,
+        ARCHIVE
     }
 
     Kind kind();
@@ -168,6 +170,14 @@ public sealed interface Change {
         @Override
         public Kind kind() {
             return Kind.RECOVER;
+        }
+    }
+
+    /** Replaces what the registry knows of the archive. */
+    record Archive(StoredArchive state) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.ARCHIVE;
         }
     }
 

@@ -113,6 +113,7 @@ public final class MetadataCodec {
                         .setNowMs(step.nowMillis()));
             }
             case RECOVER -> command.setRecover(recovery((Change.Recover) change));
+            case ARCHIVE -> command.setArchive(((Change.Archive) change).state());
             case CREATE_TOPIC -> command.setCreateTopic(creation((Change.CreateTopic) change));
             case ALTER_TOPIC -> command.setAlterTopic(alteration((Change.AlterTopic) change));
             case DELETE_TOPIC -> {
@@ -197,6 +198,7 @@ public final class MetadataCodec {
 
     private static Change change(MetadataCommand command) {
         return switch (command.getCommandCase()) {
+            case ARCHIVE -> new Change.Archive(command.getArchive());
             case REGISTER_NODE ->
                 new Change.RegisterNode(
                         new NodeId(command.getRegisterNode().getNodeId()),

@@ -38,6 +38,9 @@ public final class MetadataLimits {
     /** How many changes of nodes and placements the registry recognises if they are sent again. */
     static final int REMEMBERED_REQUESTS = 1_000;
 
+    /** The registry remembers this many earlier folders of the archive. */
+    static final int FORMER_FOLDERS = 16;
+
     private MetadataLimits() {}
 
     /** Returns the limit of the cluster. A node of an older release applies the lower one, and all must agree. */

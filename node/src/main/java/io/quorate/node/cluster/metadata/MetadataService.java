@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterSettings;
 import io.quorate.node.api.ClusterView;
@@ -322,6 +323,11 @@ public final class MetadataService implements ReplicaListener {
                 .ifPresentOrElse(
                         why -> answer.accept(new Outcome.Refused(why)),
                         () -> propose(new Change.Access(change), answer));
+    }
+
+    /** Answers whether the change is applied. */
+    public void changeArchive(StoredArchive state, Consumer<Boolean> answer) {
+        propose(new Change.Archive(state), outcome -> answer.accept(outcome instanceof Outcome.ArchiveChanged));
     }
 
     private void skipGroupIds() {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.StoredArchive;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -61,6 +63,8 @@ public final class MetadataStateMachine implements StateMachine {
     private Map<String, String> settings = Map.of();
 
     private Maintenance maintenance = Maintenance.NONE;
+    private StoredArchive archive = StoredArchive.getDefaultInstance();
+    private long appliedTerm;
     private long nextGroupId = 1;
     private int partitions;
 
@@ -95,6 +99,10 @@ public final class MetadataStateMachine implements StateMachine {
 
     public Maintenance maintenance() {
         return maintenance;
+    }
+
+    public StoredArchive archive() {
+        return archive;
     }
 
     /** Returns a live view of the features that are on. */
@@ -226,6 +234,10 @@ public final class MetadataStateMachine implements StateMachine {
     /** @throws UnreadableLogException if the command is not known to this release */
     @Override
     public void apply(LogEntry entry) {
+        if (Breaks.lieBetween(appliedTerm, entry.term())) {
+            archive = withoutFolder(archive);
+        }
+        appliedTerm = entry.term();
         if (entry.type() == EntryType.COMMAND) {
             listener.onOutcome(
                     entry.id(), apply(MetadataCodec.decode(entry.payload()).change()));
@@ -256,8 +268,9 @@ public final class MetadataStateMachine implements StateMachine {
         Map<String, String> allAnswers = new LinkedHashMap<>(answers);
         Map<String, String> allSettings = settings;
         Maintenance drains = maintenance;
-        return () ->
-                RegistryCodec.encode(next, level, began, allNodes, allTopics, image, allAnswers, allSettings, drains);
+        StoredArchive archived = archive;
+        return () -> RegistryCodec.encode(
+                next, level, began, allNodes, allTopics, image, allAnswers, allSettings, drains, archived);
     }
 
     @Override
@@ -270,6 +283,8 @@ public final class MetadataStateMachine implements StateMachine {
         answers = registry.answers();
         settings = registry.settings();
         maintenance = registry.maintenance();
+        archive = registry.archive();
+        appliedTerm = snapshot.last().term();
         topics.clear();
         onlyCopies.clear();
         before.forEach(index::remove);
@@ -312,10 +327,30 @@ public final class MetadataStateMachine implements StateMachine {
                 yield maintain(maintenance.after(step.step(), step.nowMillis()));
             }
             case RECOVER -> recover((Change.Recover) change);
+            case ARCHIVE -> {
+                archive = ((Change.Archive) change).state();
+                yield new Outcome.ArchiveChanged();
+            }
             case CREATE_TOPIC -> create((Change.CreateTopic) change);
             case ALTER_TOPIC -> alter((Change.AlterTopic) change);
             case DELETE_TOPIC -> delete((Change.DeleteTopic) change);
         };
+    }
+
+    /** Gives up the folder. After a break, the entries in it are of another history. */
+    public static StoredArchive withoutFolder(StoredArchive archive) {
+        if (archive.getFolder() == 0) {
+            return archive;
+        }
+        int count = archive.getFormersCount();
+        return StoredArchive.newBuilder()
+                .addAllFormers(
+                        archive.getFormersList().subList(Math.max(0, count + 1 - MetadataLimits.FORMER_FOLDERS), count))
+                .addFormers(StoredArchive.Former.newBuilder()
+                        .setFolder(archive.getFolder())
+                        .setClusterId(archive.getClusterId())
+                        .setUntilMs(archive.getUntilMs()))
+                .build();
     }
 
     private Outcome once(Change.Once once) {

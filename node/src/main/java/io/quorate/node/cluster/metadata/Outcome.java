@@ -17,6 +17,8 @@ public sealed interface Outcome {
 
     record Recovered() implements Outcome {}
 
+    record ArchiveChanged() implements Outcome {}
+
     /** @param level the feature level after the change */
     record FeaturesOn(int level) implements Outcome {}
 

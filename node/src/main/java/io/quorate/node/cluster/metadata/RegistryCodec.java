@@ -10,6 +10,7 @@ import io.quorate.internal.v1.RegisteredNode;
 import io.quorate.internal.v1.RegisteredNodeState;
 import io.quorate.internal.v1.RegisteredPartition;
 import io.quorate.internal.v1.RegisteredTopic;
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
@@ -56,7 +57,8 @@ final class RegistryCodec {
             AccessState access,
             Map<String, String> answers,
             Map<String, String> settings,
-            Maintenance maintenance) {}
+            Maintenance maintenance,
+            StoredArchive archive) {}
 
     /** A setting that has a field of its own, which every release reads. */
     private record OwnField(String name, TopicSetting<Long> setting) {}
@@ -77,7 +79,8 @@ final class RegistryCodec {
             AccessState.Image access,
             Map<String, String> answers,
             Map<String, String> settings,
-            Maintenance maintenance) {
+            Maintenance maintenance,
+            StoredArchive archive) {
         MetadataState.Builder state = MetadataState.newBuilder()
                 .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
                 .setFeatureLevel(featureLevel)
@@ -86,6 +89,9 @@ final class RegistryCodec {
                 .addAllSettings(SettingsCodec.encode(settings));
         if (!maintenance.equals(Maintenance.NONE)) {
             state.setMaintenance(MaintenanceCodec.encode(maintenance));
+        }
+        if (!archive.equals(StoredArchive.getDefaultInstance())) {
+            state.setArchive(archive);
         }
         if (access.revision() > 0) {
             state.setVersion(VERSION_WITH_ACCESS).setAccess(AccessCodec.encode(access));
@@ -179,7 +185,8 @@ final class RegistryCodec {
                 access,
                 answers,
                 SettingsCodec.decode(state.getSettingsList()),
-                MaintenanceCodec.decode(state.getMaintenance()));
+                MaintenanceCodec.decode(state.getMaintenance()),
+                state.getArchive());
     }
 
     private static TopicState decode(RegisteredTopic topic) {

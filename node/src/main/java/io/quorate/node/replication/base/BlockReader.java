@@ -3,10 +3,11 @@ package io.quorate.node.replication.base;
 
 import io.quorate.raft.log.Payload;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 
 /** Reads and verifies a file of {@link Blocks}. It keeps the content of the blocks that it read last. */
 final class BlockReader implements AutoCloseable {
-    private final Shelf shelf;
+    private final Path path;
     private final String name;
     private final Shelf.Download download;
 
@@ -15,9 +16,21 @@ final class BlockReader implements AutoCloseable {
     private long windowTo;
 
     BlockReader(Shelf shelf, String name) {
-        this.shelf = shelf;
+        this(name, shelf.pathOf(name), shelf.open(name));
+    }
+
+    BlockReader(Shelf shelf, Pack pack) {
+        this(
+                pack.name(),
+                shelf.pathOf(pack.location().map(at -> at.name(Pack.SUFFIX)).orElse(pack.name())),
+                shelf.open(pack));
+    }
+
+    /** @param name that with which the file was written; its copies in the archive have others */
+    BlockReader(String name, Path path, Shelf.Download download) {
         this.name = name;
-        this.download = shelf.open(name);
+        this.path = path;
+        this.download = download;
     }
 
     /** The content of a whole file, with the zeros that fill its last block. */
@@ -50,7 +63,7 @@ final class BlockReader implements AutoCloseable {
         download.read(ByteBuffer.wrap(blocks), position);
         int intact = Blocks.intactBytes(name, position, Payload.wrap(blocks));
         if (intact < length) {
-            throw new DamagedBaseException(shelf.pathOf(name), position + intact, "a block has a wrong CRC", null);
+            throw new DamagedBaseException(path, position + intact, "a block has a wrong CRC", null);
         }
         return blocks;
     }

@@ -15,8 +15,12 @@ final class BlockWriter implements AutoCloseable {
     private long contentBytes;
 
     BlockWriter(Shelf shelf, String name) {
+        this(name, shelf.put(name));
+    }
+
+    BlockWriter(String name, Shelf.Upload upload) {
         this.name = name;
-        this.upload = shelf.put(name);
+        this.upload = upload;
     }
 
     long contentBytes() {

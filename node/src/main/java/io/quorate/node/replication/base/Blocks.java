@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.base;
 
+import io.quorate.logstore.StorageException;
 import io.quorate.raft.log.Payload;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +14,7 @@ import java.util.zip.CRC32C;
  *
  * <p>The <em>content</em> of a file is what is left without the CRCs. It starts with a magic and a version.
  */
-final class Blocks {
+public final class Blocks {
     static final int BYTES = 4096;
     static final int CONTENT_BYTES = BYTES - Integer.BYTES;
 
@@ -33,6 +34,32 @@ final class Blocks {
                 .put(magic.getBytes(StandardCharsets.US_ASCII))
                 .putInt(VERSION)
                 .array();
+    }
+
+    /** Writes a file that has one message, after its length. */
+    public static void put(Shelf shelf, String name, String magic, byte[] message) {
+        try (BlockWriter out = new BlockWriter(shelf, name)) {
+            out.write(Payload.wrap(ByteBuffer.allocate(HEAD_BYTES + Integer.BYTES)
+                    .put(head(magic))
+                    .putInt(message.length)
+                    .array()));
+            out.write(Payload.wrap(message));
+            out.commit();
+        }
+    }
+
+    /** Reads the message of {@link #put}. */
+    public static ByteBuffer get(Shelf shelf, String name, String magic) {
+        ByteBuffer in = BlockReader.contentOf(shelf, name).asReadOnlyBuffer();
+        if (!in.slice(0, HEAD_BYTES).equals(ByteBuffer.wrap(head(magic)))) {
+            throw new StorageException(
+                    shelf.pathOf(name), "is not of version " + VERSION + "; a newer release may have written it", null);
+        }
+        int length = in.position(HEAD_BYTES).getInt();
+        if (length > in.remaining()) {
+            throw new DamagedBaseException(shelf.pathOf(name), fileBytes(in.limit()), "the file ends too early", null);
+        }
+        return in.slice(in.position(), length);
     }
 
     /** Gives whole blocks their CRCs. The first one is at this position of the file. */

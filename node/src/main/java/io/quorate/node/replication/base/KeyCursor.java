@@ -27,7 +27,7 @@ public final class KeyCursor {
         }
         if (!unseen.hasRemaining()) {
             int bytes = Math.min(KEYS_PER_READ, pack.keys() - seen) * Pack.KEY_BYTES;
-            try (BlockReader file = new BlockReader(shelf, pack.name())) {
+            try (BlockReader file = new BlockReader(shelf, pack)) {
                 unseen = file.content(pack.positionOfKey(seen), bytes, 0).asReadOnlyBuffer();
             }
         }

@@ -65,10 +65,10 @@ public record Manifest(
             List.of());
 
     /** No step begins to pack at this number. A manifest is sent as one message of up to 4 MiB, with that step's packs. */
-    public static final int MAX_PACKS = 32_000;
+    public static final int MAX_PACKS = 22_000;
 
-    static final String SUFFIX = ".manifest";
-    static final String SNAPSHOT_SUFFIX = ".snapshot";
+    public static final String SUFFIX = ".manifest";
+    public static final String SNAPSHOT_SUFFIX = ".snapshot";
 
     private static final String MAGIC = "QRTMANI\n";
     private static final int FIXED_BYTES = Blocks.HEAD_BYTES + 3 * StepName.BYTES + 11 * Long.BYTES + 3 * Integer.BYTES;
@@ -104,9 +104,10 @@ public record Manifest(
         return new BaseFile(name + SUFFIX, Blocks.fileBytes(encodedBytes()));
     }
 
-    /** The files that the manifest names. */
+    /** The files that the manifest names, without those that are only in the archive. */
     public List<BaseFile> files() {
-        return Stream.concat(packs.stream().map(Pack::file), snapshot.stream()).toList();
+        return Stream.concat(packs.stream().filter(Pack::isLocal).map(Pack::file), snapshot.stream())
+                .toList();
     }
 
     /** The manifest's own file, and those that it names. */
@@ -209,7 +210,7 @@ public record Manifest(
         return with(next -> next.snapshot = Optional.of(file));
     }
 
-    Manifest withoutSnapshot() {
+    public Manifest withoutSnapshot() {
         return with(next -> next.snapshot = Optional.empty());
     }
 
@@ -264,7 +265,8 @@ public record Manifest(
         return FIXED_BYTES
                 + packs.size() * Pack.ROW_BYTES
                 + breaks.size() * BREAK_BYTES
-                + confirmed.size() * CONFIRMED_BYTES;
+                + confirmed.size() * CONFIRMED_BYTES
+                + (int) packs.stream().filter(pack -> !pack.isLocal()).count() * (Integer.BYTES + Location.BYTES);
     }
 
     public Payload encode() {
@@ -293,6 +295,10 @@ public record Manifest(
         }
         out.putInt(confirmed.size());
         confirmed.forEach(each -> out.putLong(each.sweptOffset()).putLong(each.millis()));
+        for (int at = 0; at < packs.size(); at++) {
+            int number = at + 1;
+            packs.get(at).location().ifPresent(location -> location.write(out.putInt(number)));
+        }
         return Payload.wrap(out.array());
     }
 
@@ -306,7 +312,7 @@ public record Manifest(
                 throw new IllegalArgumentException(
                         "it is no manifest of version 1; a newer release may have written it");
             }
-            return new Manifest(
+            Manifest local = new Manifest(
                     StepName.read(in),
                     StepName.read(in),
                     new EntryId(in.getLong(), in.getLong()),
@@ -322,7 +328,13 @@ public record Manifest(
                             .filter(file -> file.bytes() > 0),
                     readList(in, Manifest::readBreak),
                     readList(in, row -> new Confirmed(row.getLong(), row.getLong())));
-        } catch (BufferUnderflowException e) {
+            List<Pack> packs = new ArrayList<>(local.packs);
+            // The locations follow the numbers of their packs. The zeros that fill a block end them.
+            for (int number; in.remaining() >= Integer.BYTES && (number = in.getInt()) > 0; ) {
+                packs.set(number - 1, packs.get(number - 1).at(Optional.of(Location.read(in))));
+            }
+            return local.withPacks(packs, local.floor);
+        } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
             throw new IllegalArgumentException("the manifest ends too early, after " + bytes, e);
         }
     }

@@ -2,9 +2,11 @@
 package io.quorate.node.replication.base;
 
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
- * A manifest's row for one pack. A pack has at least one batch, and each key at most once. Its content:
+ * A manifest's row for one pack. A pack has at least one batch. Compaction writes each key at most once. The archive writes
+ * <em>verbatim</em> packs, which have all entries of a part of the log, and no index of keys. The content:
  *
  * <pre>
  *   magic, version
@@ -21,6 +23,7 @@ import java.nio.ByteBuffer;
  * @param firstTombstoneOffset {@link #NO_OFFSET} if it has none
  * @param firstUndecodableOffset of the first batch whose records are malformed; {@link #NO_OFFSET} if it has none
  * @param maxRecordMillis see {@link OpenBatch#maxRecordMillis}
+ * @param location present if the pack is only in the archive
  */
 public record Pack(
         StepName step,
@@ -38,10 +41,11 @@ public record Pack(
         long firstUndecodableOffset,
         long minAppendMillis,
         long maxAppendMillis,
-        long maxRecordMillis) {
+        long maxRecordMillis,
+        Optional<Location> location) {
     public static final long NO_OFFSET = Long.MAX_VALUE;
 
-    static final String SUFFIX = ".pack";
+    public static final String SUFFIX = ".pack";
     static final String MAGIC = "QRTPACK\n";
     static final int ROW_BYTES = StepName.BYTES + 5 * Integer.BYTES + 10 * Long.BYTES;
     static final int BATCH_HEADER_BYTES = 36;
@@ -60,6 +64,36 @@ public record Pack(
 
     public String name() {
         return nameOf(step, part);
+    }
+
+    /** Compaction counts each batch as one with keys, without keys, or undecodable. */
+    public boolean isVerbatim() {
+        return keys == 0 && keylessRecords == 0 && undecodableBatches == 0;
+    }
+
+    public boolean isLocal() {
+        return location.isEmpty();
+    }
+
+    public Pack at(Optional<Location> other) {
+        return new Pack(
+                step,
+                part,
+                baseOffset,
+                nextOffset,
+                batchBytes,
+                marks,
+                records,
+                keys,
+                keylessRecords,
+                tombstones,
+                undecodableBatches,
+                firstTombstoneOffset,
+                firstUndecodableOffset,
+                minAppendMillis,
+                maxAppendMillis,
+                maxRecordMillis,
+                other);
     }
 
     public BaseFile file() {
@@ -100,7 +134,8 @@ public record Pack(
                 in.getLong(),
                 in.getLong(),
                 in.getLong(),
-                in.getLong());
+                in.getLong(),
+                Optional.empty());
     }
 
     void write(ByteBuffer out) {

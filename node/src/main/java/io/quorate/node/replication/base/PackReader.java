@@ -13,9 +13,27 @@ final class PackReader implements AutoCloseable {
     /** An entry of the sparse index. Its time is the highest of the batches from here to the next mark. */
     record Mark(long position, long baseOffset, long maxAppendMillis) {}
 
-    /** The header of the batch at a position. */
+    /**
+     * The header of the batch at a position. In a verbatim pack, an aborted batch has a negative number of records. An entry
+     * without records has no offsets, and the code of its type in their place.
+     */
     record Header(
             long position, long baseOffset, int offsets, int records, long generation, long appendMillis, int size) {
+        static Header read(BlockReader file, long position, long aheadTo) {
+            ByteBuffer in =
+                    file.content(position, Pack.BATCH_HEADER_BYTES, aheadTo).asReadOnlyBuffer();
+            return new Header(
+                    position, in.getLong(), in.getInt(), in.getInt(), in.getLong(), in.getLong(), in.getInt());
+        }
+
+        boolean isBatch() {
+            return offsets > 0;
+        }
+
+        boolean isAborted() {
+            return records < 0;
+        }
+
         long end() {
             return position + Pack.BATCH_HEADER_BYTES + size;
         }
@@ -29,7 +47,7 @@ final class PackReader implements AutoCloseable {
 
     PackReader(Shelf shelf, Pack pack) {
         this.pack = pack;
-        this.file = new BlockReader(shelf, pack.name());
+        this.file = new BlockReader(shelf, pack);
     }
 
     /** See {@link Base#read}. */
@@ -46,7 +64,7 @@ final class PackReader implements AutoCloseable {
         long bytes = 0;
         while (position < pack.batchBytes()) {
             Header header = header(position, aheadTo);
-            if (header.baseOffset() + header.offsets() > fromOffset) {
+            if (header.isBatch() && header.baseOffset() + header.offsets() > fromOffset) {
                 bytes += header.size() + LogEntry.OVERHEAD_BYTES;
                 if (bytes > maxBytes && !batches.isEmpty()) {
                     break;
@@ -85,7 +103,9 @@ final class PackReader implements AutoCloseable {
             long end = Math.min(pack.batchBytes(), mark.position() + Pack.MARK_INTERVAL_BYTES);
             for (long position = mark.position(); position < end && !search.isSure(); ) {
                 Header header = header(position, end);
-                search.add(header.baseOffset(), header.appendMillis());
+                if (header.isBatch()) {
+                    search.add(header.baseOffset(), header.appendMillis());
+                }
                 position = header.end();
             }
         }
@@ -124,15 +144,14 @@ final class PackReader implements AutoCloseable {
     }
 
     Header header(long position, long aheadTo) {
-        ByteBuffer in = file.content(position, Pack.BATCH_HEADER_BYTES, aheadTo).asReadOnlyBuffer();
-        return new Header(position, in.getLong(), in.getInt(), in.getInt(), in.getLong(), in.getLong(), in.getInt());
+        return Header.read(file, position, aheadTo);
     }
 
     StoredBatch batch(Header header) {
         return new StoredBatch(
                 header.baseOffset(),
                 header.baseOffset() + header.offsets(),
-                header.records(),
+                Math.abs(header.records()),
                 header.generation(),
                 header.appendMillis(),
                 file.content(header.position() + Pack.BATCH_HEADER_BYTES, header.size(), 0));

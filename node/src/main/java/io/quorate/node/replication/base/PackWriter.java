@@ -2,7 +2,9 @@
 package io.quorate.node.replication.base;
 
 import io.quorate.node.api.StoredBatch;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
+import io.quorate.wire.CodecUnavailableException;
 import io.quorate.wire.RecordCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -43,10 +45,19 @@ public final class PackWriter implements AutoCloseable {
     private long checkedOffset;
 
     public PackWriter(Shelf shelf, StepName step, int part) {
+        this(shelf, step, part, Pack.nameOf(step, part));
+    }
+
+    /** Writes a verbatim pack into the archive, where its name tells its entries. */
+    public PackWriter(Shelf shelf, Location at) {
+        this(shelf, at.step(), 0, at.name(Pack.SUFFIX));
+    }
+
+    private PackWriter(Shelf shelf, StepName step, int part, String nameOnShelf) {
         this.shelf = shelf;
         this.step = step;
         this.part = part;
-        this.out = new BlockWriter(shelf, Pack.nameOf(step, part));
+        this.out = new BlockWriter(Pack.nameOf(step, part), shelf.put(nameOnShelf));
         out.write(Payload.wrap(Blocks.head(Pack.MAGIC)));
     }
 
@@ -61,28 +72,63 @@ public final class PackWriter implements AutoCloseable {
     /** Adds a batch after all earlier ones. None of its keys may be in the pack already. */
     public void add(OpenBatch open) {
         StoredBatch batch = open.stored();
-        if (batch.baseOffset() < nextOffset) {
-            throw new IllegalStateException("a batch at offset " + batch.baseOffset() + " cannot follow " + nextOffset);
-        }
         long position = out.contentBytes();
-        mark(position, batch);
-        fields.putLong(batch.baseOffset()).putInt(Math.toIntExact(batch.nextOffset() - batch.baseOffset()));
-        fields.putInt(batch.recordCount()).putLong(batch.generation()).putLong(batch.appendTimeMillis());
-        fields.putInt(batch.payload().size());
-        writeFields();
-        out.write(batch.payload());
-
+        write(batch, batch.recordCount(), open.maxRecordMillis());
         difference += digest(batch);
-        nextOffset = batch.nextOffset();
-        records += batch.recordCount();
-        minAppendMillis = Math.min(minAppendMillis, batch.appendTimeMillis());
-        maxAppendMillis = Math.max(maxAppendMillis, batch.appendTimeMillis());
-        maxRecordMillis = Math.max(maxRecordMillis, open.maxRecordMillis());
         open.forEach(record -> note(record, position));
         if (!open.isDecodable()) {
             undecodableBatches++;
             firstUndecodableOffset = Math.min(firstUndecodableOffset, batch.baseOffset());
         }
+    }
+
+    /**
+     * Adds the next batch of a verbatim pack.
+     *
+     * @param opens whether to find the highest timestamp of its records. A pack without that is no use to a base
+     */
+    public void addVerbatim(StoredBatch batch, boolean isAborted, boolean opens) {
+        long maxMillis;
+        try {
+            maxMillis = opens ? OpenBatch.of(batch).maxRecordMillis() : Long.MAX_VALUE;
+        } catch (CodecUnavailableException missing) {
+            // The backup must go on. A search by time opens this batch, and is refused.
+            maxMillis = Long.MAX_VALUE;
+        }
+        write(batch, isAborted ? -batch.recordCount() : batch.recordCount(), maxMillis);
+    }
+
+    /** Adds the next entry of a verbatim pack, which has no records. */
+    public void addVerbatim(LogEntry entry) {
+        fields.putLong(entry.baseOffset()).putInt(0).putInt(entry.type().code());
+        fields.putLong(entry.term())
+                .putLong(entry.timestampMillis())
+                .putInt(entry.payload().size());
+        writeFields();
+        out.write(entry.payload());
+        nextOffset = entry.nextOffset();
+    }
+
+    /** Makes a verbatim pack durable. Its bytes are the log's, so it is not read again. It may have no offsets. */
+    public Pack finishVerbatim() {
+        return writeIndexes();
+    }
+
+    private void write(StoredBatch batch, int recordsField, long maxMillis) {
+        if (batch.baseOffset() < nextOffset) {
+            throw new IllegalStateException("a batch at offset " + batch.baseOffset() + " cannot follow " + nextOffset);
+        }
+        mark(out.contentBytes(), batch);
+        fields.putLong(batch.baseOffset()).putInt(Math.toIntExact(batch.nextOffset() - batch.baseOffset()));
+        fields.putInt(recordsField).putLong(batch.generation()).putLong(batch.appendTimeMillis());
+        fields.putInt(batch.payload().size());
+        writeFields();
+        out.write(batch.payload());
+        nextOffset = batch.nextOffset();
+        records += batch.recordCount();
+        minAppendMillis = Math.min(minAppendMillis, batch.appendTimeMillis());
+        maxAppendMillis = Math.max(maxAppendMillis, batch.appendTimeMillis());
+        maxRecordMillis = Math.max(maxRecordMillis, maxMillis);
     }
 
     private void mark(long position, StoredBatch batch) {
@@ -153,7 +199,7 @@ public final class PackWriter implements AutoCloseable {
         Pack pack = new Pack(
                 step,
                 part,
-                marks.get(0).baseOffset(),
+                marks.isEmpty() ? nextOffset : marks.get(0).baseOffset(),
                 nextOffset,
                 batchBytes,
                 marks.size(),
@@ -166,7 +212,8 @@ public final class PackWriter implements AutoCloseable {
                 firstUndecodableOffset,
                 minAppendMillis,
                 maxAppendMillis,
-                maxRecordMillis);
+                maxRecordMillis,
+                Optional.empty());
         int padding = (int) (Pack.positionOfRow(pack.bytes()) - out.contentBytes());
         ByteBuffer row = ByteBuffer.allocate(padding + Pack.ROW_BYTES).position(padding);
         pack.write(row);

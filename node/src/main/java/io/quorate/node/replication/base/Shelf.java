@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.base;
 
+import io.quorate.logstore.StorageException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,6 +38,14 @@ public interface Shelf {
 
     /** @throws DamagedBaseException if there is no such file */
     Download open(String name);
+
+    /** Like {@link #open(String)}. Only a shelf that knows the bucket finds a pack that is not local. */
+    default Download open(Pack pack) {
+        if (!pack.isLocal()) {
+            throw new StorageException(pathOf(pack.name()), "is only in the archive", null);
+        }
+        return open(pack.name());
+    }
 
     /** The sorted names of all files, and of the remains of uploads. */
     List<String> list();

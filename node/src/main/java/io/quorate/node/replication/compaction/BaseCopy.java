@@ -226,7 +226,9 @@ final class BaseCopy {
             local.shelf().delete(List.copyOf(others));
         }
         // The snapshot comes first, because the source deletes it with its next pack. Only sweeps delete packs.
-        return Stream.concat(target.snapshot().stream(), target.packs().stream().map(Pack::file))
+        return Stream.concat(
+                        target.snapshot().stream(),
+                        target.packs().stream().filter(Pack::isLocal).map(Pack::file))
                 .filter(named -> !intact.contains(named.name()))
                 .toList();
     }

@@ -97,6 +97,15 @@ public final class BaseKeeper {
         return settings.isPresent() || replica.base().floor() > 0;
     }
 
+    public boolean compacts() {
+        return settings.isPresent();
+    }
+
+    /** Only on a leader. */
+    public boolean sharesBaseWithAll() {
+        return !isNeeded() || members.others().stream().allMatch(members::hasSameBase);
+    }
+
     public boolean hasAllRecords(NodeId member) {
         return !isNeeded() || members.mayHaveAllRecords(member);
     }

@@ -2,6 +2,7 @@
 package io.quorate.node.replication.compaction;
 
 import io.quorate.node.replication.disk.DiskSpace;
+import io.quorate.node.replication.disk.Turns;
 import io.quorate.node.replication.sweep.PackLimits;
 import io.quorate.raft.Prng;
 import java.util.function.Consumer;

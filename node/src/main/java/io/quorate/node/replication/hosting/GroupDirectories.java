@@ -271,7 +271,7 @@ public final class GroupDirectories {
         return new BaseFiles(disk, root());
     }
 
-    int segmentBytes() {
+    public int segmentBytes() {
         return config.segmentBytes();
     }
 

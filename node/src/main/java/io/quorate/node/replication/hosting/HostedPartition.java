@@ -163,6 +163,16 @@ final class HostedPartition implements HostedReplica {
     }
 
     @Override
+    public boolean isCompacted() {
+        return keeper != null && keeper.compacts();
+    }
+
+    @Override
+    public boolean sharesBaseWithAll() {
+        return keeper == null || keeper.sharesBaseWithAll();
+    }
+
+    @Override
     public boolean hasAllRecords(NodeId member) {
         return keeper == null || keeper.hasAllRecords(member);
     }

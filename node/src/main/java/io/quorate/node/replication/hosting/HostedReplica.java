@@ -7,9 +7,9 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.archive.ArchivedReplica;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.RaftCore;
@@ -21,17 +21,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** A replica as {@link LocalReplicas} drives it, whether its log holds records or the commands of a coordinator. */
-public interface HostedReplica {
+public interface HostedReplica extends ArchivedReplica {
     /** Starts a replica from its log. */
     interface Starter {
         /** @param cores creates a core from the recovered log */
         HostedReplica start(GroupName name, GroupLog log, Function<GroupLog, RaftCore> cores);
-    }
-
-    Replica replica();
-
-    default PartitionLog log() {
-        return PartitionLog.withoutRecords(replica());
     }
 
     /** Takes over the settings of the replica's topic. */

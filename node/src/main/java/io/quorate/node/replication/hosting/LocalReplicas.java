@@ -9,6 +9,7 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.archive.ArchivedReplica;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.compaction.Compactor;
 import io.quorate.node.replication.group.GroupLog;
@@ -607,6 +608,11 @@ public final class LocalReplicas {
     /** Empty unless the replica is open. */
     Optional<Replica> replica(long groupId) {
         return hosted(groupId).map(HostedReplica::replica);
+    }
+
+    /** Empty unless the replica is open. */
+    public Optional<ArchivedReplica> archived(long groupId) {
+        return hosted(groupId).map(ArchivedReplica.class::cast);
     }
 
     private Optional<HostedReplica> hosted(long groupId) {

@@ -16,6 +16,7 @@ import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.node.replication.repair.Scrubber;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.replication.replica.SegmentUpkeep;
 import io.quorate.node.replication.replica.SnapshotBudget;
 import io.quorate.node.replication.replica.TailBudget;
 import io.quorate.node.replication.replica.TurnScheduler;
@@ -72,7 +73,8 @@ public final class ReplicaHost {
             LeaderLocator locator,
             Features features,
             ReplicaObserver observer,
-            Supplier<Replica> registry) {
+            Supplier<Replica> registry,
+            Optional<SegmentUpkeep.Archived> archived) {
         this.registry = registry;
         GuardedLoop loop = threads.loop();
         TurnScheduler turns = new TurnScheduler(loop, threads.flush());
@@ -96,7 +98,8 @@ public final class ReplicaHost {
                 new NodeRepairs(scrubs),
                 observer,
                 features,
-                new ReadTurns(settings.maxBatchBytes()));
+                new ReadTurns(settings.maxBatchBytes()),
+                archived);
         replicas = new LocalReplicas(context, directories, threads.files(), prng);
         scrubber = new Scrubber(
                 loop, threads.background(), disk, turns.flushes(), observer, scrubs, this::running, settings.scrub());

@@ -13,6 +13,7 @@ import io.quorate.node.seam.Transport;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.RaftConfig;
 import io.quorate.raft.log.NodeId;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -37,6 +38,7 @@ import java.util.function.Consumer;
  * @param observer gets the events of the replicas
  * @param features the formats that all nodes understand, and that may therefore be stored and sent
  * @param readTurns limits how many readers use the disk at once
+ * @param archived empty unless the node has an archive
  */
 public record ReplicaContext(
         NodeId self,
@@ -56,7 +58,8 @@ public record ReplicaContext(
         RepairDesk.Maker repairs,
         ReplicaObserver observer,
         Features features,
-        ReadTurns readTurns) {
+        ReadTurns readTurns,
+        Optional<SegmentUpkeep.Archived> archived) {
     /** A copy for one replica. Its loop reports bugs to {@code onBug} instead of stopping the node. */
     ReplicaContext ofReplica(Consumer<Throwable> onBug) {
         return new ReplicaContext(
@@ -77,6 +80,7 @@ public record ReplicaContext(
                 repairs,
                 observer,
                 features,
-                readTurns);
+                readTurns,
+                archived);
     }
 }

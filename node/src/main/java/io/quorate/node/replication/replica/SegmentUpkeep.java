@@ -3,14 +3,23 @@ package io.quorate.node.replication.replica;
 
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.ShortageException;
+import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.disk.GroupCommit;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.StateMachine;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /** Frees the disk space of trimmed entries: seals segments early, and deletes old ones. Event loop only. */
 public final class SegmentUpkeep {
+    /** Asks the leader of a group to archive its entries up to an index. The answer is the last one that it has archived, or 0. */
+    public interface Archived {
+        void find(GroupName group, long wantedIndex, LongConsumer answer);
+    }
+
     private final Executor readExecutor;
     private final GroupCommit flushes;
     private final Replica replica;
@@ -22,6 +31,8 @@ public final class SegmentUpkeep {
     private long trimmingTo;
 
     private long pinnedOffset = Long.MAX_VALUE;
+    private long archivedIndex;
+    private boolean isAskingArchive;
 
     SegmentUpkeep(
             Executor readExecutor,
@@ -110,7 +121,7 @@ public final class SegmentUpkeep {
      * @param onDone gets true if a segment was deleted
      */
     void trim(long keepFromIndex, Consumer<Boolean> onDone) {
-        long to = Math.min(keepFromIndex, snapshots.newestSaved() + 1);
+        long to = keepingUnarchived(Math.min(keepFromIndex, snapshots.newestSaved() + 1));
         long keepFromOffset = Math.min(replica.keepFromOffset(), pinnedOffset);
         trimmingTo = Math.min(to, firstKeptByTrim());
         replica.access()
@@ -131,6 +142,30 @@ public final class SegmentUpkeep {
                                 replica.onStorageFailed(fault);
                             }
                         });
+    }
+
+    /** The archive has all entries up to this one. */
+    public void onArchived(long index) {
+        archivedIndex = Math.max(archivedIndex, index);
+    }
+
+    /** Any member may be the next leader, so each keeps the entries that are not archived, until its disk is low. */
+    private long keepingUnarchived(long keepFromIndex) {
+        ReplicaContext context = replica.context();
+        if (context.archived().isEmpty()
+                || !context.features().isOn(Feature.ARCHIVE)
+                || context.disk().space().level() != SpaceLevel.PLENTY) {
+            return keepFromIndex;
+        }
+        long lastIndex = firstKeptByTrim() - 1;
+        if (archivedIndex < lastIndex && lastIndex < keepFromIndex && !isAskingArchive) {
+            isAskingArchive = true;
+            context.archived().get().find(replica.name(), lastIndex, index -> {
+                isAskingArchive = false;
+                onArchived(index);
+            });
+        }
+        return Math.min(keepFromIndex, archivedIndex + 1);
     }
 
     /** A trim deletes one segment at most. Peers must not be told that later entries are gone too. */

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicSetting;
@@ -76,6 +77,7 @@ class MetadataStateMachineTest {
                 new Change.DrainNode(new ClusterChange.DrainNode(2, true), 5),
                 new Change.RestartStep(restartStep(1, ClusterChange.RestartStep.Action.PAUSE), 5),
                 new Change.SettlePartition(1, 3),
+                new Change.Archive(StoredArchive.newBuilder().setFolder(7).build()),
                 new Change.Recover(
                         1_000_007,
                         List.of(new Change.Recover.Member(new NodeId(2), 1, -7)),

@@ -34,6 +34,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -73,7 +74,8 @@ class HostedReplicaTest {
             null,
             ReplicaObserver.NONE,
             Features.NONE,
-            new ReadTurns(1 << 20));
+            new ReadTurns(1 << 20),
+            Optional.empty());
 
     private final LocalReplicas replicas = new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1));
 

@@ -23,6 +23,7 @@ import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -67,7 +68,8 @@ class LocalReplicasTest {
             null,
             ReplicaObserver.NONE,
             Features.NONE,
-            new ReadTurns(1 << 20));
+            new ReadTurns(1 << 20),
+            Optional.empty());
 
     private final LocalReplicas replicas = new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1));
 

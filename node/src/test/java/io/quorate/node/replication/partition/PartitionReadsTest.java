@@ -44,6 +44,7 @@ import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -122,7 +123,8 @@ class PartitionReadsTest {
                 (shared, replica) -> null,
                 ReplicaObserver.NONE,
                 Features.NONE,
-                new ReadTurns(1 << 20));
+                new ReadTurns(1 << 20),
+                Optional.empty());
         LogStore store =
                 LogStore.inMemory(disk, DATA, new StoreIdentity("test", 1, 7), new LogStoreConfig(4096, 0, 256, false));
         Membership members = new Membership(List.of(SELF, new NodeId(2), new NodeId(3)));

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.archive;
+
+import io.quorate.internal.v1.ArchiveRound;
+import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.internal.v1.Vouch;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.replica.ReplicaContext;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Asks the leaders of all groups to archive their logs, for one leadership of the registry. A group that does not answer
+ * delays the receipt, but not the others. Event loop only.
+ */
+final class Rounds {
+
+    /** A round covers the time up to this long before it began, because the clocks of two leaders may differ so much. */
+    private static final long SKEW_MILLIS = 1_000;
+
+    private static final class Progress {
+        ArchiveRound wanted = ArchiveRound.getDefaultInstance();
+        Vouch vouched;
+
+        Progress(Vouch vouched) {
+            this.vouched = vouched;
+        }
+
+        boolean hasFinished(ArchiveRound round) {
+            return vouched.getRound().getNumber() >= round.getNumber();
+        }
+    }
+
+    /** All groups have finished this round, or a later one. */
+    record Finished(ArchiveRound round, long nextGroupId, List<ArchivedEnd> ends) {}
+
+    private final MetadataStateMachine registry;
+    private final ReplicaContext context;
+    private final long term;
+
+    /** By group id. */
+    private final Map<Long, Progress> groups = new TreeMap<>();
+
+    /** The last one for all groups. */
+    private ArchiveRound last = ArchiveRound.getDefaultInstance();
+
+    private long nextGroupId;
+    private long number;
+
+    Rounds(MetadataStateMachine registry, ReplicaContext context, long term) {
+        this.registry = registry;
+        this.context = context;
+        this.term = term;
+    }
+
+    void beginForAll() {
+        List<Long> all = new ArrayList<>(List.of(GroupName.METADATA.groupId()));
+        registry.allPartitions().forEach(partition -> all.add(partition.groupId()));
+        last = begin(all);
+        nextGroupId = registry.nextGroupId();
+    }
+
+    ArchiveRound begin(List<Long> groupIds) {
+        ArchiveRound round = ArchiveRound.newBuilder()
+                .setTerm(term)
+                .setNumber(++number)
+                .setUntilMs(context.time().millis() - SKEW_MILLIS)
+                .build();
+        for (long groupId : groupIds) {
+            // A group that the last round did not know had no entries then.
+            groups.computeIfAbsent(groupId, first -> new Progress(vouchOf(groupId, last))).wanted = round;
+        }
+        return round;
+    }
+
+    private static Vouch vouchOf(long groupId, ArchiveRound round) {
+        return Vouch.newBuilder()
+                .setRound(round)
+                .setEnd(ArchivedEnd.newBuilder().setGroupId(groupId))
+                .build();
+    }
+
+    private Optional<GroupName> nameOf(long groupId) {
+        return groupId == GroupName.METADATA.groupId() ? Optional.of(GroupName.METADATA) : registry.nameOf(groupId);
+    }
+
+    /** The groups that have not finished their round. */
+    List<GroupName> awaited() {
+        groups.keySet().removeIf(groupId -> nameOf(groupId).isEmpty());
+        return groups.entrySet().stream()
+                .filter(group -> !group.getValue().hasFinished(group.getValue().wanted))
+                .flatMap(group -> nameOf(group.getKey()).stream())
+                .toList();
+    }
+
+    Vouch wantedOf(GroupName awaited) {
+        return vouchOf(awaited.groupId(), Objects.requireNonNull(groups.get(awaited.groupId())).wanted);
+    }
+
+    /** Returns whether that is news. */
+    boolean hear(Vouch vouch) {
+        Progress group = groups.get(vouch.getEnd().getGroupId());
+        boolean isNews = group != null && vouch.getRound().getTerm() == term && !group.hasFinished(vouch.getRound());
+        if (group != null && isNews) {
+            group.vouched = vouch;
+        }
+        return isNews;
+    }
+
+    boolean haveFinished(List<Long> groupIds, ArchiveRound round) {
+        return groupIds.stream().map(groups::get).allMatch(group -> group == null || group.hasFinished(round));
+    }
+
+    /** Empty unless all groups have finished a round after the one with this number. */
+    Optional<Finished> finishedAfter(long roundNumber) {
+
+        return groups.values().stream()
+                .map(group -> group.vouched.getRound())
+                .min(Comparator.comparingLong(ArchiveRound::getNumber))
+                .filter(round -> round.getNumber() > roundNumber)
+                .map(round -> new Finished(
+                        round,
+                        nextGroupId,
+                        groups.values().stream()
+                                .map(group -> group.vouched.getEnd())
+                                .toList()));
+    }
+}

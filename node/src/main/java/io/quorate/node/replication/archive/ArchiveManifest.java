@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.archive;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import io.quorate.internal.v1.ArchivedSnapshot;
+import io.quorate.internal.v1.StoredArchiveManifest;
+import io.quorate.logstore.Snapshot;
+import io.quorate.node.replication.base.Blocks;
+import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.Payload;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * A state of a group from which a restore can begin: a base and a snapshot in the bucket. The entries after the snapshot
+ * are the <em>tail</em>. Their packs need no manifest, because their names tell their indexes, and committed entries are right
+ * whoever has written them.
+ *
+ * <pre>
+ *   base    [ pack ][ pack ][ pack ]
+ *                                  ▲ snapshot
+ *   tail                            [][][][][][]     one for each interval; the next full pack has them again
+ * </pre>
+ *
+ * @param base each of its packs has a location. It is right only for a log that reaches its last entry
+ * @param snapshot empty if the tail begins at index 1
+ * @param snapshotOffset at most the floor of the base
+ * @param wholeSinceMillis the end of the last gap; 0 if there was none
+ * @param ancestors a few of the manifests from which this one descends, the oldest first
+ */
+public record ArchiveManifest(
+        Manifest base,
+        Optional<Location> snapshot,
+        long snapshotOffset,
+        long madeMillis,
+        long wholeSinceMillis,
+        List<Ancestor> ancestors) {
+
+    /** Stands for the beginning of a log. */
+    public static final ArchiveManifest NONE = new ArchiveManifest(Manifest.NONE, Optional.empty(), 0, 0, 0, List.of());
+
+    private static final String MAGIC = "QRTAMAN\n";
+    private static final String SNAPSHOT_MAGIC = "QRTASNP\n";
+
+    /** Wrong clocks must not let the list grow. */
+    private static final int MAX_ANCESTORS = 128;
+
+    public record Ancestor(String name, long madeMillis) {}
+
+    /** The last entry that the snapshot covers. */
+    public long snapshotIndex() {
+        return snapshot.map(Location::lastIndex).orElse(0L);
+    }
+
+    /** The name of its own object. */
+    public String name() {
+        return new Location(0, base.name(), snapshotIndex(), base.lastEntry().index()).name(Manifest.SUFFIX);
+    }
+
+    /** The steps whose objects it needs. A full pack shares its step with the snapshot at its end. */
+    public Set<StepName> steps() {
+        Set<StepName> steps = new TreeSet<>(List.of(base.name()));
+        snapshot.ifPresent(at -> steps.add(at.step()));
+        base.packs().forEach(pack -> steps.add(pack.location().orElseThrow().step()));
+        return steps;
+    }
+
+    ArchiveManifest withBase(Manifest other) {
+        return new ArchiveManifest(other, snapshot, snapshotOffset, madeMillis, wholeSinceMillis, ancestors);
+    }
+
+    ArchiveManifest withSnapshot(Location at, long nextOffset) {
+        return new ArchiveManifest(base, Optional.of(at), nextOffset, madeMillis, wholeSinceMillis, ancestors);
+    }
+
+    /**
+     * Gives this content its place after another manifest. One expired ancestor is enough, and so is one for each deletion.
+     *
+     * @param endsGap whether entries before this content were never archived
+     */
+    ArchiveManifest after(ArchiveManifest predecessor, long nowMillis, boolean endsGap, ArchiveSetup setup) {
+        List<Ancestor> kept = new ArrayList<>(predecessor.lineage());
+        int last = kept.size() - 1;
+        if (last >= 2 && kept.get(last).madeMillis() - kept.get(last - 2).madeMillis() < setup.deletionMillis()) {
+            kept.remove(last - 1);
+        }
+        while (kept.size() > MAX_ANCESTORS
+                || (kept.size() > 1 && kept.get(1).madeMillis() < setup.expiredBefore(nowMillis))) {
+            kept.remove(0);
+        }
+        return new ArchiveManifest(
+                base,
+                snapshot,
+                snapshotOffset,
+                nowMillis,
+                endsGap ? nowMillis : predecessor.wholeSinceMillis,
+                List.copyOf(kept));
+    }
+
+    /** The ancestors, and then this manifest. */
+    List<Ancestor> lineage() {
+        return madeMillis == 0
+                ? List.of()
+                : Stream.concat(ancestors.stream(), Stream.of(new Ancestor(name(), madeMillis)))
+                        .toList();
+    }
+
+    // ---- objects
+
+    public void put(BucketShelf shelf) {
+        StoredArchiveManifest.Builder stored = StoredArchiveManifest.newBuilder()
+                .setBase(ByteString.copyFrom(base.encode().asReadOnlyBuffer()))
+                .setSnapshot(
+                        snapshot.map(at -> at.name(Manifest.SNAPSHOT_SUFFIX)).orElse(""))
+                .setSnapshotOffset(snapshotOffset)
+                .setMadeMs(madeMillis)
+                .setWholeSinceMs(wholeSinceMillis);
+        ancestors.forEach(
+                each -> stored.addAncestorsBuilder().setName(each.name()).setMadeMs(each.madeMillis()));
+        Blocks.put(shelf, name(), MAGIC, stored.build().toByteArray());
+    }
+
+    public static ArchiveManifest get(BucketShelf shelf, String name) {
+        StoredArchiveManifest stored = get(shelf, name, MAGIC, StoredArchiveManifest.parser());
+        return new ArchiveManifest(
+                Manifest.decode(Payload.wrap(stored.getBase().toByteArray())),
+                Location.ofName(shelf.folder(), stored.getSnapshot()),
+                stored.getSnapshotOffset(),
+                stored.getMadeMs(),
+                stored.getWholeSinceMs(),
+                stored.getAncestorsList().stream()
+                        .map(each -> new Ancestor(each.getName(), each.getMadeMs()))
+                        .toList());
+    }
+
+    public static void putSnapshot(BucketShelf shelf, Location at, Snapshot snapshot) {
+        ArchivedSnapshot stored = ArchivedSnapshot.newBuilder()
+                .setTerm(snapshot.last().term())
+                .setIndex(snapshot.last().index())
+                .setNextOffset(snapshot.nextOffset())
+                .setState(ByteString.copyFrom(snapshot.state().asReadOnlyBuffer()))
+                .setMembership(ByteString.copyFrom(snapshot.membership().asReadOnlyBuffer()))
+                .build();
+        Blocks.put(shelf, at.name(Manifest.SNAPSHOT_SUFFIX), SNAPSHOT_MAGIC, stored.toByteArray());
+    }
+
+    /** @param at of a manifest's snapshot, or of a full pack that was made from the log */
+    public static Snapshot getSnapshot(BucketShelf shelf, Location at) {
+        ArchivedSnapshot stored =
+                get(shelf, at.name(Manifest.SNAPSHOT_SUFFIX), SNAPSHOT_MAGIC, ArchivedSnapshot.parser());
+        return new Snapshot(
+                new EntryId(stored.getTerm(), stored.getIndex()),
+                stored.getNextOffset(),
+                Payload.wrap(stored.getState().toByteArray()),
+                Payload.wrap(stored.getMembership().toByteArray()));
+    }
+
+    /** Reads an object that has one message. */
+    public static <M> M get(BucketShelf shelf, String name, String magic, Parser<M> parser) {
+        try {
+            return parser.parseFrom(Blocks.get(shelf, name, magic));
+        } catch (InvalidProtocolBufferException malformed) {
+            throw new DamagedBaseException(shelf.pathOf(name), 0, "the message is malformed", malformed);
+        }
+    }
+}

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.archive;
+
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.replication.base.EntryCursor;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.raft.log.LogEntry;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The objects in the folder of one group, as one list has shown them. Packs may overlap. A missing or damaged object is a
+ * {@link StorageException}, and never skipped. Blocks.
+ */
+public final class ArchivedLog {
+
+    /** An object, and what its name says. */
+    public record Item(String name, long bytes, Location at) {
+
+        public boolean isManifest() {
+            return name.equals(at.name(Manifest.SUFFIX));
+        }
+
+        /** Whether it is a pack that was made from the log. */
+        public boolean hasEntries() {
+            return at.lastIndex() > 0 && name.equals(at.name(Pack.SUFFIX));
+        }
+    }
+
+    private final BucketShelf shelf;
+
+    /** By step. */
+    private final List<Item> items;
+
+    private ArchivedLog(BucketShelf shelf, List<Item> items) {
+        this.shelf = shelf;
+        this.items = items;
+    }
+
+    public static ArchivedLog list(BucketShelf shelf) {
+        return new ArchivedLog(
+                shelf,
+                shelf.entries("").stream()
+                        .flatMap(entry -> Location.ofName(shelf.folder(), entry.name())
+                                .map(at -> new Item(entry.name(), entry.bytes(), at))
+                                .stream())
+                        .sorted(Comparator.comparing(item -> item.at().step()))
+                        .toList());
+    }
+
+    public BucketShelf shelf() {
+        return shelf;
+    }
+
+    public List<Item> items() {
+        return items;
+    }
+
+    public ArchivedLog only(Predicate<Location> isWanted) {
+        return new ArchivedLog(
+                shelf, items.stream().filter(item -> isWanted.test(item.at())).toList());
+    }
+
+    /** Leaves out the objects that a break separates from this generation, such as that of an accepted loss. */
+    public ArchivedLog inHistoryOf(long generation) {
+        return only(at -> !Breaks.lieBetween(at.step().generation(), generation)
+                && !Breaks.lieBetween(generation, at.step().generation()));
+    }
+
+    /** The highest first. The names of two manifests order them, and their times do not. */
+    public List<Item> manifests() {
+        List<Item> manifests =
+                new ArrayList<>(items.stream().filter(Item::isManifest).toList());
+        Collections.reverse(manifests);
+        return manifests;
+    }
+
+    public ArchiveManifest newestManifest() {
+        return manifests().stream()
+                .findFirst()
+                .map(item -> ArchiveManifest.get(shelf, item.name()))
+                .orElse(ArchiveManifest.NONE);
+    }
+
+    /** The last index up to which the packs have every entry after this one. */
+    public long reachFrom(long index) {
+        long reached = index;
+        for (Item pack : packsByFirstIndex(index)) {
+            if (pack.at().firstIndex() > reached + 1) {
+                break;
+            }
+            reached = Math.max(reached, pack.at().lastIndex());
+        }
+        return reached;
+    }
+
+    /** The packs with entries after this index. */
+    public List<Item> packsByFirstIndex(long afterIndex) {
+        return items.stream()
+                .filter(item -> item.hasEntries() && item.at().lastIndex() > afterIndex)
+                .sorted(Comparator.comparingLong(item -> item.at().firstIndex()))
+                .toList();
+    }
+
+    /** The manifest from which a log that ends at this index is restored. */
+    public ArchiveManifest manifestFor(long index) {
+        for (Item manifest : manifests()) {
+            if (manifest.at().lastIndex() <= index && reachFrom(manifest.at().firstIndex()) >= index) {
+                return ArchiveManifest.get(shelf, manifest.name());
+            }
+        }
+        if (reachFrom(0) < index) {
+            throw missing("no manifest and packs that lead up to index " + index);
+        }
+        return ArchiveManifest.NONE;
+    }
+
+    /**
+     * Reads the entries between two indexes, inclusive, until the visitor returns false. Of two packs it takes the later: a
+     * leader that has lost entries archives their indexes again.
+     */
+    public void read(long fromIndex, long toIndex, Predicate<LogEntry> visitor) {
+        Deque<Item> ahead = new ArrayDeque<>(packsByFirstIndex(fromIndex - 1));
+        PriorityQueue<Item> begun = new PriorityQueue<>(
+                Comparator.comparing((Item item) -> item.at().step()).reversed());
+        long term = 0;
+        for (long index = fromIndex; index <= toIndex; ) {
+            while (!ahead.isEmpty() && ahead.element().at().firstIndex() <= index) {
+                begun.add(ahead.remove());
+            }
+            Item pack = begun.poll();
+            if (pack == null) {
+                throw missing("no pack with index " + index);
+            }
+            long last = Math.min(toIndex, lastIndexOf(pack, ahead));
+            if (last < index) {
+                continue;
+            }
+            try (EntryCursor cursor =
+                    new EntryCursor(pack.at(), shelf.pathOf(pack.name()), shelf.open(pack.at(), pack.bytes()))) {
+                for (long skipped = pack.at().firstIndex(); skipped < index; skipped++) {
+                    cursor.next();
+                }
+                for (; index <= last; index++) {
+                    LogEntry entry = cursor.next();
+                    if (entry.term() < term) {
+                        throw missing("no pack with index " + index + " that follows generation " + term);
+                    }
+                    term = entry.term();
+                    if (!visitor.test(entry)) {
+                        return;
+                    }
+                }
+            }
+            begun.add(pack);
+        }
+    }
+
+    /** A pack counts only until one of a later generation begins. */
+    private static long lastIndexOf(Item pack, Deque<Item> ahead) {
+        return ahead.stream()
+                .map(Item::at)
+                .takeWhile(at -> at.firstIndex() <= pack.at().lastIndex())
+                .filter(at -> at.step().generation() > pack.at().step().generation())
+                .mapToLong(at -> at.firstIndex() - 1)
+                .findFirst()
+                .orElse(pack.at().lastIndex());
+    }
+
+    private BucketException missing(String what) {
+        return new BucketException(ArchiveTrouble.Kind.MISSING, shelf.keyOf(""), "has " + what, null);
+    }
+
+    /**
+     * The objects that no restore from this manifest on needs. Each later manifest that descends from it names only its
+     * objects and higher ones, so the list is still right if it is deleted late.
+     */
+    List<Item> obsoleteAfter(ArchiveManifest oldest) {
+        Set<StepName> needed = oldest.steps();
+        StepName name = oldest.base().name();
+        return items.stream()
+                .filter(item -> item.at().step().compareTo(name) < 0
+                        && !needed.contains(item.at().step()))
+                .filter(item -> !item.hasEntries()
+                        || item.at().lastIndex() <= oldest.snapshotIndex()
+                        || Breaks.lieBetween(item.at().step().generation(), name.generation()))
+                .toList();
+    }
+}

@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.archive;
+
+import io.quorate.logstore.SegmentInfo;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.time.ClusterClock;
+import io.quorate.raft.log.TermStarts;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes the folder of one group during one leadership, one step at a time. No append waits for it.
+ *
+ * <p>A deposed leader may still write and delete. Three rules make that harmless:
+ *
+ * <ol>
+ *   <li>A new leader lists the folder, and continues the highest manifest.
+ *   <li>After it has written a manifest, it passes the read barrier, and only then uses it. A later leader is elected after
+ *       that, and lists it. So each manifest with a higher name descends from it.
+ *   <li>It deletes only by a manifest that it has used, or by an ancestor of one; see {@link ArchivedLog#obsoleteAfter}.
+ * </ol>
+ *
+ * <p>Event loop only.
+ */
+final class Archiver {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
+
+    /** A restore reads each pack of the tail, so a segment is sealed when it has that many. */
+    private static final int MAX_TAIL_PACKS = 1_000;
+
+    private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final Archive node;
+    private final ArchivedReplica source;
+    private final Replica replica;
+    private final ClusterClock time;
+    private final Leadership leader;
+    private final Vouches vouches;
+    private final Rebase rebase;
+    private final Runnable turn;
+
+    private boolean isListed;
+    private ArchiveManifest manifest = ArchiveManifest.NONE;
+
+    /** Whether this leader has written the manifest, and has passed the barrier since. */
+    private boolean isUsed;
+
+    /** Whether a replica's base is to name the manifest's packs. */
+    private boolean isWantedForBase;
+
+    /** The bucket has all entries from the manifest's snapshot to here. */
+    private long archivedIndex;
+
+    private long wantedIndex;
+    private int tailPacks;
+
+    /** No full pack could be made while this was the newest snapshot. */
+    private long unfitSnapshotIndex = -1;
+
+    private boolean mayHaveObsolete;
+    private String lastDeletedBy = "";
+    private long lastDeletedMillis;
+
+    /** True from the request for the node's turn to the end of the step, or of the pause after a failure. */
+    private boolean isBusy;
+
+    private long pauseNanos;
+    private Optional<ArchiveTrouble> trouble = Optional.empty();
+
+    /** Only for a ready leader. */
+    Archiver(Archive node, ArchivedReplica source, long folder) {
+        this.node = node;
+        this.source = source;
+        this.replica = source.replica();
+        this.time = replica.context().time();
+        this.leader = new Leadership(node, replica, folder);
+        this.vouches = new Vouches(leader, replica);
+        this.rebase = new Rebase(leader, replica);
+        this.turn = () ->
+                replica.context().loop().execute(() -> next().orElse(this::end).run());
+    }
+
+    boolean isOver() {
+        return leader.isOver();
+    }
+
+    Optional<ArchiveTrouble> trouble() {
+        return trouble;
+    }
+
+    Vouches vouches() {
+        return vouches;
+    }
+
+    /** See {@link Archive#usedManifest}. */
+    Optional<ArchiveManifest> usedManifest() {
+        isWantedForBase = true;
+        enterIfDue();
+        return Optional.of(manifest).filter(used -> isUsed);
+    }
+
+    /** Has the entries up to this index archived soon, and returns how far they are. */
+    long want(long index) {
+        wantedIndex = Math.max(wantedIndex, Math.min(index, replica.appliedIndex()));
+        tellArchived();
+        enterIfDue();
+        return archivedIndex;
+    }
+
+    void housekeep() {
+        if (isListed && !source.isCompacted() && !replica.isBeingReplaced()) {
+            long activeFrom = replica.store()
+                    .segments()
+                    .get(replica.store().segments().size() - 1)
+                    .baseIndex();
+            if (activeFrom - 1 > manifest.snapshotIndex() && replica.appliedIndex() >= activeFrom - 1) {
+                // A full pack ends at a snapshot. The next entry would bring that, but may not come.
+                replica.upkeep().cover(activeFrom - 1, 1);
+            } else if (tailPacks >= MAX_TAIL_PACKS) {
+                replica.upkeep().sealSegment();
+            }
+        }
+        enterIfDue();
+    }
+
+    /** Gives up the node's turn, which a bug in the replica may have kept. */
+    void stop() {
+        node.turns().leave(turn);
+    }
+
+    private void enterIfDue() {
+        if (!isBusy && next().isPresent()) {
+            isBusy = true;
+            node.turns().enter(turn);
+        }
+    }
+
+    /** Finds the next step that is due and possible. */
+    private Optional<Runnable> next() {
+        if (isOver() || replica.isBeingReplaced()) {
+            return Optional.empty();
+        }
+        if (!isListed) {
+            return Optional.of(this::list);
+        }
+        boolean isRebaseDue = rebase.isDue(manifest, source.isCompacted());
+        Optional<Runnable> rebasing = Optional.<Runnable>of(this::rebase)
+                .filter(step -> isRebaseDue && replica.base().isWhole() && !replica.isBehindBase());
+        if (hasGap()) {
+            return rebasing;
+        }
+        Optional<Runnable> tail = Optional.<Runnable>of(this::packTail).filter(step -> wantedIndex > archivedIndex);
+        if (isRebaseDue || (trouble.isPresent() && tail.isPresent())) {
+            return tail.or(() -> rebasing).or(this::deletion);
+        }
+        // A full pack spares the tail its entries.
+        return fullPack().or(() -> tail).or(this::renewal).or(this::deletion);
+    }
+
+    private boolean hasGap() {
+        return replica.store().firstIndex() > archivedIndex + 1;
+    }
+
+    // ---- steps
+
+    private void list() {
+        leader.onBucket(
+                () -> ArchivedLog.list(leader.shelf()),
+                all -> {
+                    ArchivedLog own = all.inHistoryOf(leader.term()).only(this::fitsLog);
+                    leader.onBucket(
+                            own::newestManifest,
+                            newest -> {
+                                isListed = true;
+                                manifest = newest;
+                                archivedIndex = own.reachFrom(newest.snapshotIndex());
+                                tailPacks = own.packsByFirstIndex(newest.snapshotIndex())
+                                        .size();
+                                mayHaveObsolete = !all.obsoleteAfter(newest).isEmpty();
+                                succeed();
+                            },
+                            this::fail);
+                },
+                this::fail);
+    }
+
+    /** A leader that has lost entries, such as those of a journal, has given their indexes to later ones. */
+    private boolean fitsLog(Location at) {
+        TermStarts terms = replica.core().terms();
+        long generation = at.step().generation();
+        return generation <= leader.term()
+                && at.lastIndex() <= replica.appliedIndex()
+                && (!terms.knows(at.lastIndex()) || terms.termAt(at.lastIndex()) <= generation);
+    }
+
+    private void packTail() {
+        long last = replica.store().segments().stream()
+                .filter(segment -> segment.isSealed() && segment.lastIndex() > archivedIndex)
+                .mapToLong(SegmentInfo::lastIndex)
+                .reduce(replica.appliedIndex(), Math::min);
+        new PackUpload(
+                        leader,
+                        leader.nextLocation(archivedIndex + 1, last),
+                        Optional.empty(),
+                        pack -> {
+                            archivedIndex = last;
+                            tailPacks++;
+                            succeed();
+                        },
+                        this::fail)
+                .start();
+    }
+
+    private Optional<Runnable> fullPack() {
+        long snapshotIndex = replica.upkeep().snapshotIndex();
+        if (source.isCompacted() || snapshotIndex == unfitSnapshotIndex) {
+            return Optional.empty();
+        }
+        Manifest base = manifest.base();
+        if (manifest.snapshotOffset() < base.floor()
+                && archivedIndex < base.lastEntry().index()) {
+            // The pack will begin at the floor, so only the tail can have the entries before it.
+            return Optional.of(this::packTail);
+        }
+        return FullPack.ifDue(leader, source, manifest, node.packBytes())
+                .map(pack -> () -> pack.start(
+                        source.log().outcomesFrom(base.floor()),
+                        made -> made.ifPresentOrElse(this::publish, () -> {
+                            unfitSnapshotIndex = snapshotIndex;
+                            succeed();
+                        }),
+                        this::fail));
+    }
+
+    private void rebase() {
+        rebase.step(manifest, made -> made.ifPresentOrElse(this::publish, this::succeed), this::fail);
+    }
+
+    /** Writes only a manifest: one without the packs that are trimmed, or the first one that this leader may use. */
+    private Optional<Runnable> renewal() {
+        Manifest base = manifest.base();
+        boolean isDue = base.packsAfter(replica.lowWatermark()).size()
+                        < base.packs().size()
+                || (!isUsed
+                        && ((isWantedForBase && base.floor() > 0) || expired().isPresent()));
+        return isDue ? Optional.of(() -> publish(manifest)) : Optional.empty();
+    }
+
+    /** The manifest is completed at once, because its last entry must cover each trim and each outcome that it has. */
+    private void publish(ArchiveManifest content) {
+        if (isOver() || replica.isBeingReplaced()) {
+            fail(leader.ended());
+            return;
+        }
+        Manifest base =
+                content.base().successor(leader.nextStep(), replica.appliedId()).trimmedTo(replica.lowWatermark());
+        boolean endsGap = content.snapshotIndex() > archivedIndex && !hasEntriesBefore(content);
+        ArchiveManifest next =
+                content.after(manifest, Math.max(time.millis(), time.earliestMillis()), endsGap, node.setup());
+        if (base.packs().isEmpty()) {
+            put(next.withBase(base));
+        } else {
+            source.log()
+                    .findAllBreaks(found -> found.ifOkOrElse(
+                            breaks -> put(next.withBase(base.withBreaks(breaks))), unreadable -> fail(leader.ended())));
+        }
+    }
+
+    /** Whether the snapshot is that of a full pack. */
+    private static boolean hasEntriesBefore(ArchiveManifest content) {
+        return content.snapshot().filter(at -> at.firstIndex() > 0).isPresent();
+    }
+
+    private void put(ArchiveManifest next) {
+        leader.onBucket(
+                () -> {
+                    next.put(leader.shelf());
+                    return next;
+                },
+                written -> leader.confirm(() -> use(written), this::fail),
+                this::fail);
+    }
+
+    private void use(ArchiveManifest next) {
+        if (next.wholeSinceMillis() != manifest.wholeSinceMillis() && archivedIndex > 0) {
+            LOG.warn(
+                    "{}: the entries from {} to {} were deleted before they were archived; their times cannot be restored",
+                    replica.name(),
+                    archivedIndex + 1,
+                    next.snapshotIndex());
+        }
+        tailPacks = next.snapshotIndex() > manifest.snapshotIndex() ? 0 : tailPacks;
+        archivedIndex = Math.max(archivedIndex, next.snapshotIndex());
+        manifest = next;
+        isUsed = true;
+        mayHaveObsolete = true;
+        rebase.onManifest();
+        succeed();
+    }
+
+    /** The newest of the manifest and its ancestors that has expired, unless a deletion has gone by it. */
+    private Optional<ArchiveManifest.Ancestor> expired() {
+        long before = node.setup().expiredBefore(time.earliestMillis());
+        return manifest.lineage().stream()
+                .filter(each -> mayHaveObsolete && each.madeMillis() < before)
+                .reduce((older, newer) -> newer)
+                .filter(each -> !each.name().equals(lastDeletedBy));
+    }
+
+    private Optional<Runnable> deletion() {
+        boolean mayDelete = isUsed
+                && Math.abs(time.millis() - lastDeletedMillis) >= node.setup().deletionMillis();
+        return expired()
+                .filter(oldest -> mayDelete && source.sharesBaseWithAll())
+                .map(oldest -> () -> delete(oldest.name()));
+    }
+
+    /** Every later base descends from the one that all members hold now, or takes its packs from a later manifest. */
+    private void delete(String oldest) {
+        Set<StepName> held = new TreeSet<>();
+        replica.base().manifest().packs().forEach(pack -> pack.location().ifPresent(at -> held.add(at.step())));
+        BucketShelf shelf = leader.shelf();
+        leader.onBucket(
+                () -> {
+                    ArchivedLog all = ArchivedLog.list(shelf);
+                    // An earlier leader with a later clock may have deleted that manifest too.
+                    if (all.manifests().stream().anyMatch(item -> item.name().equals(oldest))) {
+                        shelf.delete(all.obsoleteAfter(ArchiveManifest.get(shelf, oldest)).stream()
+                                .filter(item -> !held.contains(item.at().step()))
+                                .map(ArchivedLog.Item::name)
+                                .toList());
+                    }
+                    return oldest;
+                },
+                name -> {
+                    lastDeletedBy = name;
+                    lastDeletedMillis = time.millis();
+                    succeed();
+                },
+                this::fail);
+    }
+
+    // ---- the end of a step
+
+    private void succeed() {
+        trouble = Optional.empty();
+        pauseNanos = 0;
+        tellArchived();
+        end();
+    }
+
+    private void tellArchived() {
+        if (isListed && !isOver() && !replica.isBeingReplaced() && !hasGap()) {
+            // A time from the future comes from a wrong clock, and would stop all receipts.
+            vouches.onArchived(
+                    archivedIndex, manifest.wholeSinceMillis() > time.millis() ? 0 : manifest.wholeSinceMillis());
+            replica.upkeep().onArchived(archivedIndex);
+        }
+    }
+
+    private void end() {
+        node.turns().leave(turn);
+        isBusy = false;
+        enterIfDue();
+    }
+
+    private void fail(StorageException fault) {
+        if (!(fault instanceof Leadership.Ended)) {
+            trouble = Optional.of(node.note(replica.name().label(), fault, trouble));
+        }
+        node.turns().leave(turn);
+        long longest = Math.min(
+                LONGEST_PAUSE_NANOS, TimeUnit.MILLISECONDS.toNanos(node.setup().intervalMillis()));
+        pauseNanos = Math.min(Math.max(FIRST_PAUSE_NANOS, 2 * pauseNanos), longest);
+        replica.context().loop().schedule(pauseNanos, this::end);
+    }
+}

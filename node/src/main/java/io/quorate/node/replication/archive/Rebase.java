@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.archive;
+
+import io.quorate.logstore.Snapshot;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.base.FileCopy;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.Shelf;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.raft.log.Payload;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Makes a manifest from the replica's own base and snapshot. That follows compaction, a gap, or a new life. Each step copies
+ * one pack, so the tail goes on between them. The base may change meanwhile. Event loop only.
+ */
+final class Rebase {
+
+    private final Leadership leader;
+    private final Replica replica;
+
+    /** By name: the packs that were copied since the last manifest. */
+    private final Map<String, Location> copies = new LinkedHashMap<>();
+
+    Rebase(Leadership leader, Replica replica) {
+        this.leader = leader;
+        this.replica = replica;
+    }
+
+    /** A copy that the manifest does not name is obsolete from now on. */
+    void onManifest() {
+        copies.clear();
+    }
+
+    /** Whether the replica's base has come further than the archived one, or its log does not reach back to that. */
+    boolean isDue(ArchiveManifest archived, boolean isCompacted) {
+        Manifest held = replica.base().manifest();
+        long floor = archived.base().floor();
+        return replica.store().firstIndex() > archived.snapshotIndex() + 1
+                || held.floor() > floor
+                || (isCompacted && held.floor() == floor && !keptNames(held).equals(keptNames(archived.base())));
+    }
+
+    private List<String> keptNames(Manifest manifest) {
+        return manifest.packsAfter(replica.lowWatermark()).stream()
+                .map(Pack::name)
+                .toList();
+    }
+
+    /**
+     * Only while the base is whole.
+     *
+     * @param then gets the content of the next manifest, or nothing if further steps are needed
+     */
+    void step(ArchiveManifest archived, Consumer<Optional<ArchiveManifest>> then, Consumer<StorageException> onFailed) {
+        Map<String, Location> known = new LinkedHashMap<>(copies);
+        archived.base()
+                .packs()
+                .forEach(pack -> known.put(pack.name(), pack.location().orElseThrow()));
+        Manifest held = replica.base().manifest().trimmedTo(replica.lowWatermark());
+        List<Pack> packs = new ArrayList<>();
+        for (Pack pack : held.packs()) {
+            if (!known.containsKey(pack.name())) {
+                copy(pack, () -> then.accept(Optional.empty()), onFailed);
+                return;
+            }
+            packs.add(pack.at(Optional.of(known.get(pack.name()))));
+        }
+        finish(archived.withBase(held.withPacks(packs, held.floor()).withoutSnapshot()), then, onFailed);
+    }
+
+    private void copy(Pack pack, Runnable then, Consumer<StorageException> onFailed) {
+        Shelf local = replica.base().base().orElseThrow().shelf();
+        BucketShelf shelf = leader.shelf();
+        Location to = leader.nextLocation(0, 0);
+        leader.onBucket(
+                () -> {
+                    pack.location()
+                            .ifPresentOrElse(
+                                    from -> shelf.bucket().copy(shelf.keyOfPack(from), shelf.keyOfPack(to)),
+                                    () -> upload(local, pack, to));
+                    return to;
+                },
+                copied -> {
+                    copies.put(pack.name(), copied);
+                    then.run();
+                },
+                fault -> {
+                    if (fault instanceof DamagedBaseException damage) {
+                        replica.onBaseDamaged(damage);
+                    }
+                    // A sweep may have deleted the pack meanwhile.
+                    onFailed.accept(replica.base().manifest().packs().contains(pack) ? fault : leader.ended());
+                });
+    }
+
+    private void upload(Shelf local, Pack pack, Location to) {
+        try (Shelf.Upload upload = leader.shelf().put(to.name(Pack.SUFFIX))) {
+            for (long position = 0; position < pack.bytes(); ) {
+                Payload piece = FileCopy.readPiece(local, pack.file(), position, leader.pieceBytes());
+                upload.write(piece.asReadOnlyBuffer());
+                position += piece.size();
+            }
+            upload.commit();
+        }
+    }
+
+    /** Adds the snapshot from which a new replica would begin. An older one than the archive's may have lost its tail. */
+    private void finish(
+            ArchiveManifest next, Consumer<Optional<ArchiveManifest>> then, Consumer<StorageException> onFailed) {
+        long keepFromOffset = replica.keepFromOffset();
+        leader.onLog(
+                store -> store.snapshotUpTo(keepFromOffset),
+                found -> {
+                    Snapshot snapshot = found.filter(own -> own.last().index() > next.snapshotIndex())
+                            .orElse(null);
+                    if (snapshot == null) {
+                        then.accept(Optional.of(next));
+                    } else if (snapshot.nextOffset() > keepFromOffset) {
+                        // A trim has overtaken this step.
+                        onFailed.accept(leader.ended());
+                    } else {
+                        Location at = leader.nextLocation(0, snapshot.last().index());
+                        Manifest base = next.base();
+                        Manifest raised = base.withPacks(base.packs(), Math.max(base.floor(), snapshot.nextOffset()));
+                        leader.onBucket(
+                                () -> {
+                                    ArchiveManifest.putSnapshot(leader.shelf(), at, snapshot);
+                                    return Optional.of(next.withBase(raised).withSnapshot(at, snapshot.nextOffset()));
+                                },
+                                then,
+                                onFailed);
+                    }
+                },
+                onFailed);
+    }
+}

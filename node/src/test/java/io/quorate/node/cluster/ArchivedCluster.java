@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.internal.v1.StoredArchive;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.cluster.archive.Receipt;
+import io.quorate.node.replication.archive.ArchiveManifest;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.node.testing.MemoryBucket;
+import io.quorate.raft.log.EntryType;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A virtual cluster with a bucket, and a look into that. */
+final class ArchivedCluster {
+
+    static final long INTERVAL_MILLIS = 2_000;
+    static final long KEEP_MILLIS = 64_000;
+
+    final MemoryBucket bucket = new MemoryBucket("memory://first");
+    final VirtualCluster cluster;
+
+    ArchivedCluster(int size) {
+        cluster = new VirtualCluster(size, VirtualCluster.RAFT.quiescingAfter(20));
+        cluster.all().forEach(node -> node.bucket = bucket);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        awaitReceipt();
+    }
+
+    StoredArchive state() {
+        return cluster.metadataLeader().sources().metadata().registry().archive();
+    }
+
+    /** Waits until all that is acknowledged by now is archived. */
+    ArchiveReceipt awaitReceipt() {
+        long now = cluster.currentTimeMillis();
+        cluster.poll("a receipt", () -> state().getUntilMs() > now);
+        return Receipt.ofName(state().getReceipt()).orElseThrow().get(Receipt.shelfOf(bucket, state().getFolder()));
+    }
+
+    ArchivedLog log(long groupId) {
+        return ArchivedLog.list(new BucketShelf(bucket, state().getFolder(), groupId));
+    }
+
+    /** The batches that a restore to this receipt gives a partition: those of a base, and then those of the tail. */
+    List<StoredBatch> batches(long groupId, ArchiveReceipt receipt) {
+        ArchivedEnd end = receipt.getEndsList().stream()
+                .filter(each -> each.getGroupId() == groupId)
+                .findFirst()
+                .orElseThrow();
+        ArchivedLog log = log(groupId).inHistoryOf(end.getTerm());
+        ArchiveManifest manifest = log.manifestFor(end.getIndex());
+        Base base = new Base(log.shelf(), manifest.base());
+        List<StoredBatch> batches = new ArrayList<>();
+        for (List<StoredBatch> next = base.read(0, 1 << 20);
+                !next.isEmpty();
+                next = base.read(next.get(next.size() - 1).nextOffset(), 1 << 20)) {
+            batches.addAll(next);
+        }
+        log.read(manifest.snapshotIndex() + 1, end.getIndex(), entry -> {
+            if (entry.type() == EntryType.RECORDS
+                    && entry.baseOffset() >= manifest.base().floor()) {
+                batches.add(PartitionLog.batchOf(entry));
+            }
+            return true;
+        });
+        return batches;
+    }
+}
