@@ -49,6 +49,7 @@ import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.hosting.ReplicaHost;
 import io.quorate.node.replication.keys.LatestValues;
 import io.quorate.node.replication.repair.Scrubber;
+import io.quorate.node.replication.replica.ArchiveAccess;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.replication.replica.TickedReplicas;
@@ -245,7 +246,7 @@ final class AdmittedNode {
                 feature -> registry().features().isOn(feature),
                 observer,
                 () -> metadata().replica(),
-                archiveSetup.map(setup -> this::findArchivedIndex));
+                archiveSetup.map(setup -> new ArchiveAccess(setup, this::findArchivedIndex)));
         ReplicaContext context = host.context();
         ticked = context.turns().ticked();
         disk = context.disk();

@@ -63,7 +63,7 @@ final class BlockReader implements AutoCloseable {
         download.read(ByteBuffer.wrap(blocks), position);
         int intact = Blocks.intactBytes(name, position, Payload.wrap(blocks));
         if (intact < length) {
-            throw new DamagedBaseException(path, position + intact, "a block has a wrong CRC", null);
+            throw download.onDamage(new DamagedBaseException(path, position + intact, "a block has a wrong CRC", null));
         }
         return blocks;
     }

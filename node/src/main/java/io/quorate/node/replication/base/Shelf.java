@@ -30,6 +30,11 @@ public interface Shelf {
          */
         void read(ByteBuffer target, long position);
 
+        /** Hears that bytes which it has delivered are bad, and returns the fault to throw. */
+        default StorageException onDamage(DamagedBaseException damage) {
+            return damage;
+        }
+
         @Override
         void close();
     }

@@ -43,7 +43,11 @@ public record BucketShelf(Bucket bucket, long folder, String group) implements S
 
     /** The location may be in the folder of an earlier life. */
     public String keyOfPack(Location at) {
-        return new BucketShelf(bucket, at.folder(), group).keyOf(at.name(Pack.SUFFIX));
+        return keyOfPack(group, at);
+    }
+
+    static String keyOfPack(String group, Location at) {
+        return nameOf(at.folder()) + group + "/" + at.name(Pack.SUFFIX);
     }
 
     @Override

@@ -39,7 +39,8 @@ final class LocalBase {
         this.replica = replica;
         this.context = replica.context();
         this.files = files;
-        this.shelf = files.shelfOf(replica.name().groupId());
+        long groupId = replica.name().groupId();
+        this.shelf = context.tiered(files.shelfOf(groupId), groupId);
         this.onHeld = onHeld;
     }
 

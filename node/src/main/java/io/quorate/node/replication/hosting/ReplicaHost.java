@@ -14,9 +14,9 @@ import io.quorate.node.replication.repair.NodeRepairs;
 import io.quorate.node.replication.repair.ScrubPace;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.node.replication.repair.Scrubber;
+import io.quorate.node.replication.replica.ArchiveAccess;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
-import io.quorate.node.replication.replica.SegmentUpkeep;
 import io.quorate.node.replication.replica.SnapshotBudget;
 import io.quorate.node.replication.replica.TailBudget;
 import io.quorate.node.replication.replica.TurnScheduler;
@@ -74,7 +74,7 @@ public final class ReplicaHost {
             Features features,
             ReplicaObserver observer,
             Supplier<Replica> registry,
-            Optional<SegmentUpkeep.Archived> archived) {
+            Optional<ArchiveAccess> archive) {
         this.registry = registry;
         GuardedLoop loop = threads.loop();
         TurnScheduler turns = new TurnScheduler(loop, threads.flush());
@@ -99,7 +99,7 @@ public final class ReplicaHost {
                 observer,
                 features,
                 new ReadTurns(settings.maxBatchBytes()),
-                archived);
+                archive);
         replicas = new LocalReplicas(context, directories, threads.files(), prng);
         scrubber = new Scrubber(
                 loop, threads.background(), disk, turns.flushes(), observer, scrubs, this::running, settings.scrub());

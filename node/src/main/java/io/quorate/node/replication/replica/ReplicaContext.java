@@ -3,6 +3,8 @@ package io.quorate.node.replication.replica;
 
 import io.quorate.node.api.Budget;
 import io.quorate.node.feature.Features;
+import io.quorate.node.replication.base.Shelf;
+import io.quorate.node.replication.bucket.TieredShelf;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.disk.UnflushedBudget;
@@ -38,7 +40,7 @@ import java.util.function.Consumer;
  * @param observer gets the events of the replicas
  * @param features the formats that all nodes understand, and that may therefore be stored and sent
  * @param readTurns limits how many readers use the disk at once
- * @param archived empty unless the node has an archive
+ * @param archive empty unless the node has an archive
  */
 public record ReplicaContext(
         NodeId self,
@@ -59,7 +61,13 @@ public record ReplicaContext(
         ReplicaObserver observer,
         Features features,
         ReadTurns readTurns,
-        Optional<SegmentUpkeep.Archived> archived) {
+        Optional<ArchiveAccess> archive) {
+
+    /** Adds the packs in the bucket to a group's shelf. Neither the read thread nor the background thread may read those. */
+    public Shelf tiered(Shelf local, long groupId) {
+        return new TieredShelf(
+                local, groupId, archive.map(access -> access.setup().bucket()));
+    }
     /** A copy for one replica. Its loop reports bugs to {@code onBug} instead of stopping the node. */
     ReplicaContext ofReplica(Consumer<Throwable> onBug) {
         return new ReplicaContext(
@@ -81,6 +89,6 @@ public record ReplicaContext(
                 observer,
                 features,
                 readTurns,
-                archived);
+                archive);
     }
 }

@@ -152,7 +152,7 @@ public final class SegmentUpkeep {
     /** Any member may be the next leader, so each keeps the entries that are not archived, until its disk is low. */
     private long keepingUnarchived(long keepFromIndex) {
         ReplicaContext context = replica.context();
-        if (context.archived().isEmpty()
+        if (context.archive().isEmpty()
                 || !context.features().isOn(Feature.ARCHIVE)
                 || context.disk().space().level() != SpaceLevel.PLENTY) {
             return keepFromIndex;
@@ -160,7 +160,7 @@ public final class SegmentUpkeep {
         long lastIndex = firstKeptByTrim() - 1;
         if (archivedIndex < lastIndex && lastIndex < keepFromIndex && !isAskingArchive) {
             isAskingArchive = true;
-            context.archived().get().find(replica.name(), lastIndex, index -> {
+            context.archive().get().archived().find(replica.name(), lastIndex, index -> {
                 isAskingArchive = false;
                 onArchived(index);
             });
