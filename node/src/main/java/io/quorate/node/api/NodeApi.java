@@ -126,6 +126,15 @@ public interface NodeApi {
     void deleteTopic(String topic, long groupId, Consumer<Result<Boolean>> answer);
 
     /**
+     * Begins to restore a topic from the archive. A repetition, also as a dry run, tells how far that is, or is refused as
+     * CHANGE_REFUSED if it has failed. Only the metadata leader answers.
+     */
+    default void restoreTopic(TopicRestore.Request request, Consumer<Result<TopicRestore>> answer) {
+        answer.accept(
+                new Result.Refused<>(Refusal.of(Refusal.Reason.NO_LEADER, "this node does not know the topics yet")));
+    }
+
+    /**
      * Changes nodes or placements. The metadata leader answers once the change has started, or if it is already done.
      */
     void changeCluster(ClusterChange change, Consumer<Result<ClusterChange.Accepted>> answer);

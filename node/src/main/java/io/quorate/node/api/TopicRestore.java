@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.api;
+
+import java.util.List;
+
+/**
+ * How far a topic has come on its way from the archive into the cluster.
+ *
+ * @param atMillis the time whose records the topic gets
+ * @param bytes about how much is copied within the bucket
+ * @param plan sentences for people: what the restore does, and what they must mind
+ */
+public record TopicRestore(Stage stage, long atMillis, long bytes, long copiedBytes, List<String> plan) {
+    public enum Stage {
+        /** Only the answer to a dry run. */
+        PLANNED,
+        COPYING,
+        /** The replicas start and elect their leaders. */
+        STARTING,
+        DONE
+    }
+
+    /**
+     * @param source the name that the topic had
+     * @param topic the name that it gets
+     * @param atMillis 0 for the newest records
+     * @param settings those that are to differ from the source's
+     */
+    public record Request(String source, String topic, long atMillis, TopicSettings.Change settings, boolean dryRun) {}
+}
