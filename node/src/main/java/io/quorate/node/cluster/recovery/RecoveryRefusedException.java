@@ -7,7 +7,7 @@ public final class RecoveryRefusedException extends RuntimeException {
 
     private final String cure;
 
-    RecoveryRefusedException(String message, String cure) {
+    public RecoveryRefusedException(String message, String cure) {
         super(message);
         this.cure = cure;
     }

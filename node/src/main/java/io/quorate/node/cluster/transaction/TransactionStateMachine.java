@@ -99,7 +99,7 @@ final class TransactionStateMachine implements StateMachine {
             throw new UnreadableLogException("entry " + entry.id() + " is a " + entry.type()
                     + ", which does not belong in the log of a coordinator or was written by a newer release");
         }
-        TransactionCommands batch = parse(TransactionCommands.parser(), payloadOf(entry));
+        TransactionCommands batch = commandsOf(entry);
         List<TransactionCommand> commands = batch.getCommandsList();
         if (commands.stream()
                 .anyMatch(command -> command.getCommandCase() == TransactionCommand.CommandCase.COMMAND_NOT_SET)) {
@@ -116,10 +116,12 @@ final class TransactionStateMachine implements StateMachine {
         }
     }
 
-    private static ByteString payloadOf(LogEntry entry) {
+    static TransactionCommands commandsOf(LogEntry entry) {
         return entry.type() == EntryType.COMMAND
-                ? ByteString.copyFrom(entry.payload().asReadOnlyBuffer())
-                : ByteString.EMPTY;
+                ? parse(
+                        TransactionCommands.parser(),
+                        ByteString.copyFrom(entry.payload().asReadOnlyBuffer()))
+                : TransactionCommands.getDefaultInstance();
     }
 
     static <M> M parse(Parser<M> parser, ByteString bytes) {

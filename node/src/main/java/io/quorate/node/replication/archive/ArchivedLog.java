@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.archive;
 
+import io.quorate.logstore.Snapshot;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.base.EntryCursor;
@@ -17,6 +18,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -105,6 +107,42 @@ public final class ArchivedLog {
             reached = Math.max(reached, pack.at().lastIndex());
         }
         return reached;
+    }
+
+    /** The highest index that any object names. */
+    public long highestIndex() {
+        return items.stream().mapToLong(item -> item.at().lastIndex()).max().orElse(0);
+    }
+
+    /** Leaves out the objects of all histories but the last. */
+    public ArchivedLog inLastHistory() {
+        return items.isEmpty()
+                ? this
+                : inHistoryOf(items.get(items.size() - 1).at().step().generation());
+    }
+
+    /** About the highest manifest that was made by this time. The times come from several clocks, so it is a place to begin reading. */
+    public ArchiveManifest manifestNear(long millis) {
+        List<Item> manifests = manifests();
+        ArchiveManifest found = ArchiveManifest.NONE;
+        int low = 0;
+        // Most restores are for the latest time.
+        for (int high = manifests.size(), at = 0; low < high; at = (low + high) >>> 1) {
+            ArchiveManifest manifest =
+                    ArchiveManifest.get(shelf, manifests.get(at).name());
+            if (manifest.madeMillis() <= millis) {
+                found = manifest;
+                high = at;
+            } else {
+                low = at + 1;
+            }
+        }
+        return found;
+    }
+
+    /** Empty if the manifest's tail begins at index 1. */
+    public Optional<Snapshot> snapshotOf(ArchiveManifest manifest) {
+        return manifest.snapshot().map(at -> ArchiveManifest.getSnapshot(shelf, at));
     }
 
     /** The packs with entries after this index. */

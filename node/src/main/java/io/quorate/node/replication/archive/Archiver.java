@@ -37,7 +37,7 @@ final class Archiver {
     private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
 
     /** A restore reads each pack of the tail, so a segment is sealed when it has that many. */
-    private static final int MAX_TAIL_PACKS = 1_000;
+    private static final int MAX_TAIL_PACKS = 256;
 
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -5,6 +5,8 @@ import io.quorate.node.api.OffsetApi;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.transaction.MarkerCodec;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import java.util.List;
 
@@ -151,6 +153,10 @@ public final class CommandCodec {
                 yield out.list(sync.shares(), share -> out.text(share.member()).bytes(share.assignment()));
             }
         };
+    }
+
+    public static List<Command> commandsOf(LogEntry entry) {
+        return entry.type() == EntryType.COMMAND ? decode(entry.payload()).commands() : List.of();
     }
 
     static Batch decode(Payload entry) {

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.restore;
+
+import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.replication.archive.ArchiveManifest;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.time.ClusterClock;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.LogEntry;
+import java.time.Instant;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Finds where one log is cut for a time: after its last entry that is stamped no later. Entries are stamped before they are
+ * acknowledged, so the log then has all that was acknowledged by that time. It reads on for a while, because the cut may have
+ * to move.
+ */
+final class LogCut {
+
+    /** Causes and effects are looked for this far from the time. The clocks of two leaders differ by much less. */
+    private static final long NEAR_MILLIS = 10_000;
+
+    /** Learns the state of a group. */
+    interface Reader {
+        void restore(GroupSnapshot snapshot);
+
+        /** @param isAhead false only for an entry that each cut keeps */
+        void apply(LogEntry entry, boolean isAhead);
+    }
+
+    private final GroupName name;
+    private final ArchivedLog log;
+    private final long atMillis;
+    private final Optional<ArchivedEnd> vouched;
+
+    /** A later stamp within the receipt's entries comes from a wrong clock. */
+    private final long latestMillis;
+
+    private long index;
+    private long stampMillis;
+    private boolean isAhead;
+
+    /** By index, for the cut and each entry to which it may move. */
+    private final NavigableMap<Long, Long> nextOffsets = new TreeMap<>();
+
+    /** @param receipt the first that covers the time */
+    LogCut(
+            Folder folder,
+            GroupName name,
+            long atMillis,
+            Optional<ArchiveReceipt> receipt,
+            Optional<ArchivedEnd> vouched) {
+        this.name = name;
+        this.atMillis = atMillis;
+        this.vouched = vouched;
+        ArchivedLog all = folder.logOf(name.groupId());
+        this.log = vouched.filter(end -> end.getIndex() > 0)
+                .map(end -> all.inHistoryOf(end.getTerm()))
+                .orElseGet(all::inLastHistory);
+        this.latestMillis =
+                receipt.map(found -> found.getWrittenMs() + NEAR_MILLIS).orElse(Long.MAX_VALUE);
+    }
+
+    GroupName name() {
+        return name;
+    }
+
+    long index() {
+        return index;
+    }
+
+    /** See {@link GroupCut#isVouched}. */
+    boolean isVouched() {
+        return vouched.isPresent();
+    }
+
+    /** Moves the cut forward to an entry that the reader has seen. Returns whether it has moved. */
+    boolean keep(long entryIndex) {
+        boolean moves = entryIndex > index;
+        index = Math.max(index, entryIndex);
+        return moves;
+    }
+
+    /** @param reader empty if only the time counts */
+    void scan(Optional<Reader> reader) {
+        ArchiveManifest near = log.manifestNear(atMillis);
+        index = near.base().lastEntry().index();
+        // The snapshot would hide effects whose causes lie after the time.
+        ArchiveManifest start = reader.map(any -> log.manifestNear(atMillis - NEAR_MILLIS))
+                .filter(earlier -> log.reachFrom(earlier.snapshotIndex()) >= index)
+                .orElse(near);
+        nextOffsets.put(start.snapshotIndex(), start.snapshotOffset());
+        reader.ifPresent(found -> log.snapshotOf(start).map(GroupLog::toGroup).ifPresent(found::restore));
+        long reach = log.reachFrom(start.snapshotIndex());
+        log.read(start.snapshotIndex() + 1, reach, entry -> visit(entry, reader));
+        long needed = vouched.map(ArchivedEnd::getIndex).orElseGet(log::highestIndex);
+        if (reach < index || (reach < needed && stampMillis <= atMillis)) {
+            throw new RecoveryRefusedException(
+                    "the archive of " + name.label() + " lacks the entries after index " + reach + ", in "
+                            + log.shelf().keyOf(""),
+                    "choose a time " + (stampMillis > 0 ? "before " + Instant.ofEpochMilli(stampMillis) + ", or " : "")
+                            + afterGap());
+        }
+    }
+
+    private String afterGap() {
+        long wholeSinceMillis = log.newestManifest().wholeSinceMillis();
+        return wholeSinceMillis > atMillis
+                ? "from " + Instant.ofEpochMilli(wholeSinceMillis) + " on"
+                : "bring back the missing objects, which `quorate archive verify` names";
+    }
+
+    private boolean visit(LogEntry entry, Optional<Reader> reader) {
+        boolean isVouched = entry.index() <= vouched.map(ArchivedEnd::getIndex).orElse(0L);
+        if (vouched.filter(end -> end.getIndex() == entry.index() && end.getTerm() != entry.term())
+                .isPresent()) {
+            throw new BucketException(
+                    ArchiveTrouble.Kind.MISSING,
+                    log.shelf().keyOf(""),
+                    "has entry " + entry.id() + ", and its receipt names another",
+                    null);
+        }
+        // An entry that Raft has added, or that a wrong clock has stamped, counts as appended with the one before.
+        boolean isStamped = entry.timestampMillis() > 0 && !(isVouched && entry.timestampMillis() > latestMillis);
+        stampMillis = isStamped ? entry.timestampMillis() : stampMillis;
+        if (entry.timestampMillis() > 0 && stampMillis <= atMillis) {
+            keep(entry.index());
+        }
+        isAhead |= entry.index() > index && stampMillis > atMillis;
+        if (!isAhead) {
+            nextOffsets.clear();
+        }
+        if (nextOffsets.isEmpty() || nextOffsets.lastEntry().getValue() != entry.nextOffset()) {
+            nextOffsets.put(nextOffsets.isEmpty() ? 0 : entry.index(), entry.nextOffset());
+        }
+        reader.ifPresent(found -> found.apply(entry, isAhead));
+        return entry.index() < index
+                || stampMillis - atMillis <= (isVouched ? ClusterClock.FUTURE_MILLIS : NEAR_MILLIS);
+    }
+
+    GroupCut result() {
+        return new GroupCut(
+                name,
+                log,
+                log.manifestFor(index),
+                index,
+                Objects.requireNonNull(nextOffsets.floorEntry(index)).getValue(),
+                vouched.isPresent());
+    }
+}

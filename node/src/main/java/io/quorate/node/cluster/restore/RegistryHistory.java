@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.restore;
+
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.Outcome;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.replication.archive.ArchiveManifest;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.raft.log.EntryId;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Replays the registry from the archive. */
+public final class RegistryHistory {
+
+    /** A topic as it was when it was deleted. */
+    public record Deleted(TopicState topic, long millis) {}
+
+    private final List<Deleted> deleted = new ArrayList<>();
+    private final MetadataStateMachine registry = new MetadataStateMachine(this::onOutcome);
+    private long stampMillis;
+
+    private RegistryHistory() {}
+
+    /** The registry at a cut. */
+    public static MetadataStateMachine at(GroupCut cut) {
+        RegistryHistory history = new RegistryHistory();
+        cut.snapshot().map(GroupLog::toGroup).ifPresent(history.registry::restore);
+        cut.forEachEntry(history.registry::apply);
+        return history.registry;
+    }
+
+    /** The registry with all entries that the folder has, also those after the last receipt. */
+    public static MetadataStateMachine newest(Folder folder) {
+        ArchivedLog log = logOf(folder);
+        return replay(log, List.of(log.newestManifest())).registry;
+    }
+
+    /** The deletions that the folder has, the oldest first. */
+    public static List<Deleted> deletedTopics(Folder folder) {
+        ArchivedLog log = logOf(folder);
+        // One start for each stretch without a gap.
+        List<ArchiveManifest> starts =
+                new ArrayList<>(log.reachFrom(0) > 0 ? List.of(ArchiveManifest.NONE) : List.of());
+        long reach = log.reachFrom(0);
+        for (ArchivedLog.Item manifest :
+                log.items().stream().filter(ArchivedLog.Item::isManifest).toList()) {
+            if (manifest.at().firstIndex() > reach) {
+                starts.add(ArchiveManifest.get(log.shelf(), manifest.name()));
+                reach = log.reachFrom(manifest.at().firstIndex());
+            }
+        }
+        return replay(log, starts).deleted;
+    }
+
+    private static ArchivedLog logOf(Folder folder) {
+        return folder.logOf(GroupName.METADATA.groupId()).inHistoryOf(folder.generation());
+    }
+
+    private static RegistryHistory replay(ArchivedLog log, List<ArchiveManifest> starts) {
+        RegistryHistory history = new RegistryHistory();
+        long reach = 0;
+        for (ArchiveManifest start : starts) {
+            log.snapshotOf(start).map(GroupLog::toGroup).ifPresent(history.registry::restore);
+            reach = log.reachFrom(start.snapshotIndex());
+            log.read(start.snapshotIndex() + 1, reach, entry -> {
+                history.stampMillis = entry.timestampMillis();
+                history.registry.apply(entry);
+                return true;
+            });
+        }
+        if (reach < log.highestIndex()) {
+            throw new BucketException(
+                    ArchiveTrouble.Kind.MISSING, log.shelf().keyOf(""), "has no pack with index " + (reach + 1), null);
+        }
+        return history;
+    }
+
+    private void onOutcome(EntryId entry, Outcome outcome) {
+        if (outcome instanceof Outcome.TopicDeleted gone) {
+            deleted.add(new Deleted(gone.topic(), stampMillis));
+        }
+    }
+}

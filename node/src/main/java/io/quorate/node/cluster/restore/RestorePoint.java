@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.restore;
+
+import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.node.api.OpenTransaction;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.LogEntry;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The state of a cluster, or of one topic, at a time. It has all that was acknowledged before that time, and each transaction
+ * wholly or not at all.
+ *
+ * <p>A time that the archive lacks is a {@link RecoveryRefusedException}. An object that is missing or damaged, and a failure of
+ * the bucket, is a {@link StorageException}.
+ */
+public final class RestorePoint {
+
+    /** Reads several logs, perhaps at once. It returns when all are read, or throws the failure of one. */
+    public interface Workers {
+        Workers ONE = new Workers() {
+            @Override
+            public <T> void forEach(List<T> all, Consumer<T> work) {
+                all.forEach(work);
+            }
+        };
+
+        <T> void forEach(List<T> all, Consumer<T> work);
+    }
+
+    /** Without a time, this many receipts are tried. */
+    private static final int LAST_RECEIPTS = 3;
+
+    /** Follows the registry past its cut, to learn the groups that are created there. */
+    private static final class Groups implements LogCut.Reader {
+        final MetadataStateMachine registry = new MetadataStateMachine((entry, outcome) -> {});
+
+        /** By group id. */
+        final Map<Long, GroupName> names = new TreeMap<>();
+
+        /** By the next group id after it: each entry ahead of the cut that has created groups. */
+        final NavigableMap<Long, Long> creations = new TreeMap<>();
+
+        @Override
+        public void restore(GroupSnapshot snapshot) {
+            registry.restore(snapshot);
+        }
+
+        @Override
+        public void apply(LogEntry entry, boolean isAhead) {
+            long before = registry.nextGroupId();
+            if (isAhead && creations.isEmpty()) {
+                note(0);
+            }
+            registry.apply(entry);
+            if (isAhead && registry.nextGroupId() > before) {
+                note(entry.index());
+            }
+        }
+
+        void note(long index) {
+            registry.allPartitions()
+                    .forEach(partition -> names.put(
+                            partition.groupId(),
+                            registry.nameOf(partition.groupId()).orElseThrow()));
+            creations.putIfAbsent(registry.nextGroupId(), index);
+        }
+    }
+
+    private final Folder folder;
+    private final long millis;
+    private final Optional<ArchiveReceipt> receipt;
+
+    /** By group id. */
+    private final Map<Long, ArchivedEnd> ends = new TreeMap<>();
+
+    private final Map<Long, GroupCut> cuts = new TreeMap<>();
+    private final MetadataStateMachine registry;
+    private final Causes causes;
+
+    /** @param ending the groups of a topic that was deleted at this time. They keep all that they have */
+    private RestorePoint(
+            Folder folder, long millis, Predicate<GroupName> isWanted, List<GroupName> ending, Workers workers) {
+        this.folder = folder;
+        this.millis = millis;
+        this.receipt = folder.receiptFor(millis);
+        receipt.ifPresent(found -> found.getEndsList().forEach(end -> ends.put(end.getGroupId(), end)));
+        LogCut ofRegistry = cutOf(GroupName.METADATA);
+        Groups groups = new Groups();
+        ofRegistry.scan(Optional.of(groups));
+        groups.note(0);
+
+        List<GroupName> names = Stream.concat(
+                        ending.stream(), groups.names.values().stream().filter(isWanted))
+                .toList();
+        Map<Long, LogCut> logs = Collections.synchronizedMap(new TreeMap<>());
+        workers.forEach(
+                names,
+                name -> logs.put(
+                        name.groupId(),
+                        ending.contains(name)
+                                ? new LogCut(folder, name, Long.MAX_VALUE, receipt, Optional.empty())
+                                : cutOf(name)));
+        causes = new Causes(List.copyOf(logs.values()), workers);
+        for (LogCut log : logs.values()) {
+            if (log.index() > 0) {
+                ofRegistry.keep(Objects.requireNonNull(
+                                groups.creations.higherEntry(log.name().groupId()))
+                        .getValue());
+            }
+        }
+
+        GroupCut first = ofRegistry.result();
+        cuts.put(first.name().groupId(), first);
+        registry = RegistryHistory.at(first);
+        Map<Long, GroupCut> found = Collections.synchronizedMap(cuts);
+        workers.forEach(
+                logs.values().stream()
+                        .filter(log -> ending.contains(log.name())
+                                || registry.nameOf(log.name().groupId()).isPresent())
+                        .toList(),
+                log -> found.put(log.name().groupId(), log.result()));
+    }
+
+    private LogCut cutOf(GroupName name) {
+        // A group that is created after the receipt's round has nothing by its time.
+        Optional<ArchivedEnd> end = Optional.ofNullable(ends.get(name.groupId()))
+                .or(() -> receipt.filter(found -> name.groupId() >= found.getNextGroupId())
+                        .map(found -> ArchivedEnd.getDefaultInstance()));
+        return new LogCut(folder, name, millis, receipt, end);
+    }
+
+    /**
+     * Cuts all groups.
+     *
+     * @param atMillis empty for the time of the last receipt
+     */
+    public static RestorePoint find(Folder folder, OptionalLong atMillis, Workers workers) {
+        if (atMillis.isPresent() && !folder.covers(atMillis.getAsLong())) {
+            throw Folder.outside(atMillis.getAsLong(), List.of(folder));
+        }
+        int last = folder.receipts().size() - 1;
+        for (int back = 0; ; back++) {
+            long millis = atMillis.orElse(folder.receipts().get(last - back).untilMillis());
+            try {
+                return new RestorePoint(folder, millis, any -> true, List.of(), workers);
+            } catch (Causes.Lacking lacking) {
+                if (atMillis.isPresent() || back == Math.min(last, LAST_RECEIPTS - 1)) {
+                    throw torn(millis, lacking);
+                }
+            }
+        }
+    }
+
+    /**
+     * Cuts the topic that had this name at a time, if there was one; see {@link #registry}. The time may be after the last
+     * receipt. The caller must then have flushed the registry, the topic and the coordinators of transactions since.
+     */
+    public static RestorePoint ofTopic(Folder folder, String topic, long atMillis) {
+        if (atMillis < folder.fromMillis()) {
+            throw Folder.outside(atMillis, List.of(folder));
+        }
+        return ofGroups(folder, atMillis, name -> name.topic().equals(topic), List.of());
+    }
+
+    /** Cuts a deleted topic after all that the archive has of it. */
+    public static RestorePoint ofDeleted(Folder folder, RegistryHistory.Deleted deleted) {
+        if (deleted.millis() < folder.fromMillis()) {
+            throw Folder.outside(deleted.millis(), List.of(folder));
+        }
+        TopicState topic = deleted.topic();
+        return ofGroups(
+                folder,
+                deleted.millis(),
+                none -> false,
+                IntStream.range(0, topic.partitions().size())
+                        .mapToObj(number ->
+                                new GroupName(topic.partitions().get(number).groupId(), topic.name(), number))
+                        .toList());
+    }
+
+    private static RestorePoint ofGroups(
+            Folder folder, long millis, Predicate<GroupName> isWanted, List<GroupName> ending) {
+        try {
+            return new RestorePoint(
+                    folder,
+                    millis,
+                    isWanted.or(name -> name.topic().equals(TransactionApi.TOPIC)),
+                    ending,
+                    Workers.ONE);
+        } catch (Causes.Lacking lacking) {
+            throw torn(millis, lacking);
+        }
+    }
+
+    private static RecoveryRefusedException torn(long millis, Causes.Lacking lacking) {
+        return new RecoveryRefusedException(
+                "at " + Instant.ofEpochMilli(millis) + ", the archive has only a part of a transaction of \""
+                        + lacking.getMessage() + "\"",
+                "choose an earlier time, or wait for the next receipt");
+    }
+
+    public Folder folder() {
+        return folder;
+    }
+
+    public long millis() {
+        return millis;
+    }
+
+    /** The registry at its cut. */
+    public MetadataStateMachine registry() {
+        return registry;
+    }
+
+    /** By group id, the registry first. */
+    public Collection<GroupCut> cuts() {
+        return cuts.values();
+    }
+
+    public GroupCut cut(long groupId) {
+        return Objects.requireNonNull(cuts.get(groupId), "the group is not a part of this restore");
+    }
+
+    /** The outcome of a transaction that is open at the cut of a partition. */
+    public boolean commits(OpenTransaction transaction) {
+        return causes.commits(transaction);
+    }
+}

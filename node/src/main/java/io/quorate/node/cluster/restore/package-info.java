@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/**
+ * What does the archive give back for a time?
+ *
+ * <p>Read {@link io.quorate.node.cluster.restore.RestorePoint} first. {@code LogCut} cuts each log at the time, and
+ * {@code Causes} moves the cuts until each transaction is whole. All calls block.
+ */
+@NullMarked
+package io.quorate.node.cluster.restore;
+
+import org.jspecify.annotations.NullMarked;

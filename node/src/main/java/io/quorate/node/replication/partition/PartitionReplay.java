@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.transaction.Marker;
+import io.quorate.node.replication.transaction.TransactionTable;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.LogEntry;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Applies a partition's entries without a replica, to learn the state of its transactions. One thread. */
+public final class PartitionReplay {
+
+    private final PartitionStateMachine machine;
+
+    /** Of the entry that was applied last; null unless it is a marker. */
+    private @Nullable Marker marker;
+
+    public PartitionReplay(GroupName name) {
+        machine = new PartitionStateMachine(
+                name, (entry, command) -> marker = command instanceof MarkerCommand found ? found.marker() : null);
+    }
+
+    public void restore(GroupSnapshot snapshot) {
+        machine.restore(snapshot);
+    }
+
+    /** Returns the entry's marker, if it is one. */
+    public Optional<Marker> apply(LogEntry entry) {
+        marker = null;
+        machine.apply(entry);
+        return Optional.ofNullable(marker);
+    }
+
+    public TransactionTable transactions() {
+        return machine.transactions();
+    }
+
+    public long lowWatermark() {
+        return machine.lowWatermark();
+    }
+}
