@@ -4,6 +4,7 @@ package io.quorate.cli;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.cli.append.AppendVerb;
+import io.quorate.cli.archive.ArchiveVerb;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Durations;
@@ -139,6 +140,7 @@ final class CommandTree {
         verbs.put("quota", QuotaVerb::create);
         verbs.put("context", ContextVerb::create);
         verbs.put("log", LogVerb::create);
+        verbs.put("archive", ArchiveVerb::create);
         verbs.put("recover", RecoverVerb::create);
         verbs.put("explain", ExplainVerb::new);
         verbs.put("events", EventsVerb::new);

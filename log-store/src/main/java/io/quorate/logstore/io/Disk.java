@@ -4,6 +4,7 @@ package io.quorate.logstore.io;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * The file operations that the store needs. Changes by {@link #create}, {@link #rename} and {@link #delete} are durable
@@ -54,6 +55,16 @@ public interface Disk {
 
     /** File names (not paths) in a directory, sorted; empty if the directory does not exist. */
     List<String> list(Path directory) throws IOException;
+
+    /** The size of a file; empty for a directory. This default takes an empty directory for a file, and so fails. */
+    default OptionalLong fileBytes(Path path) throws IOException {
+        if (!list(path).isEmpty()) {
+            return OptionalLong.empty();
+        }
+        try (DiskFile file = open(path)) {
+            return OptionalLong.of(file.size());
+        }
+    }
 
     /** Creates the directory and its missing parents, and makes their names durable. */
     void createDirectories(Path directory) throws IOException;

@@ -19,6 +19,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -126,6 +127,12 @@ public final class NioDisk implements Disk {
         } catch (UncheckedIOException e) {
             throw named(directory, "cannot list the directory", requireNonNull(e.getCause()));
         }
+    }
+
+    @Override
+    public OptionalLong fileBytes(Path path) throws IOException {
+        BasicFileAttributes found = Files.readAttributes(path, BasicFileAttributes.class);
+        return found.isDirectory() ? OptionalLong.empty() : OptionalLong.of(found.size());
     }
 
     @Override

@@ -6,6 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * The real file system, read-only. No file is opened for writing, and operations that would change something throw
@@ -44,6 +45,11 @@ public final class ReadOnlyNioDisk implements Disk {
     @Override
     public List<String> list(Path directory) throws IOException {
         return disk.list(directory);
+    }
+
+    @Override
+    public OptionalLong fileBytes(Path path) throws IOException {
+        return disk.fileBytes(path);
     }
 
     @Override

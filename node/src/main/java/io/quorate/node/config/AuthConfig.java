@@ -3,7 +3,6 @@ package io.quorate.node.config;
 
 import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.door.login.TrustedProxies;
-import io.quorate.node.text.TimeSpan;
 import java.time.Duration;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -12,26 +11,7 @@ import java.util.stream.Stream;
 public record AuthConfig(Duration maxTokenLifetime, TrustedProxies trustedProxies) {
     public static final AuthConfig DEFAULT = new AuthConfig(AccessLimits.MAX_TOKEN_LIFETIME, TrustedProxies.NONE);
 
-    static final ValueType<Duration> LIFETIME = new ValueType<>() {
-        @Override
-        public Duration parse(String text) {
-            Duration lifetime = TimeSpan.parse(text);
-            if (lifetime.toMinutes() < 1 || lifetime.compareTo(AccessLimits.MAX_TOKEN_LIFETIME) > 0) {
-                throw new IllegalArgumentException("must be " + range());
-            }
-            return lifetime;
-        }
-
-        @Override
-        public String format(Duration value) {
-            return TimeSpan.format(value);
-        }
-
-        @Override
-        public String range() {
-            return "1m to " + format(AccessLimits.MAX_TOKEN_LIFETIME);
-        }
-    };
+    static final ValueType<Duration> LIFETIME = ValueType.duration(AccessLimits.MAX_TOKEN_LIFETIME);
 
     static final ValueType<TrustedProxies> PROXIES = new ValueType<>() {
         @Override

@@ -247,6 +247,34 @@ public final class ConfigKeys {
             "Time between the starts of two scrub passes, unless a pass takes longer. The first pass"
                     + " begins a minute after the node starts.");
 
+    static final ConfigKey<String> ARCHIVE_URL = derived(
+            "archive.url",
+            ArchiveConfig.URL,
+            "Where the cluster keeps its archive: a bucket, or a directory that all nodes share. It must exist, and be the"
+                    + " same on all nodes. Default: nowhere.");
+    static final ConfigKey<Integer> ARCHIVE_INTERVAL_MS = withDefault(
+            "archive.interval_ms",
+            millis(100, 86_400_000),
+            50_000,
+            "How often new records are archived. A disaster loses about this much.");
+    static final ConfigKey<Duration> ARCHIVE_KEEP =
+            withDefault("archive.keep", ArchiveConfig.KEEP, Duration.ofDays(7), "How far back a restore can go.");
+    static final ConfigKey<URI> ARCHIVE_ENDPOINT = derived(
+            "archive.endpoint",
+            ArchiveConfig.ENDPOINT,
+            "The address of a store with S3's interface. The bucket's name goes into the path. Default: Amazon's.");
+    static final ConfigKey<String> ARCHIVE_REGION = derived(
+            "archive.region", name(), "The bucket's region. Default: `us-east-1`, if `archive.endpoint` is set.");
+    static final ConfigKey<ArchiveConfig.Provider> ARCHIVE_CREDENTIALS = derived(
+            "archive.credentials",
+            oneOf(List.of(ArchiveConfig.Provider.values())),
+            "The one source of credentials for S3; no other is tried. `environment`, `web-identity` and `container` read"
+                    + " Amazon's usual `AWS_` variables. `instance` asks EC2's metadata service. Default: none.");
+    static final ConfigKey<Path> ARCHIVE_CREDENTIALS_FILE = derived(
+            "archive.credentials_file",
+            file(),
+            "For `file`: the lines `aws_access_key_id = …` and `aws_secret_access_key = …`. A change needs no restart.");
+
     static final ConfigKey<HostPort> KAFKA_LISTEN = derived(
             "kafka.listen",
             hostPort(),
@@ -422,6 +450,13 @@ public final class ConfigKeys {
             EVENTS_MAX_BYTES,
             SCRUB_BYTES_PER_SECOND,
             SCRUB_INTERVAL_MS,
+            ARCHIVE_URL,
+            ARCHIVE_INTERVAL_MS,
+            ARCHIVE_KEEP,
+            ARCHIVE_ENDPOINT,
+            ARCHIVE_REGION,
+            ARCHIVE_CREDENTIALS,
+            ARCHIVE_CREDENTIALS_FILE,
             KAFKA_LISTEN,
             KAFKA_ADVERTISE,
             HTTP_LISTEN,

@@ -93,6 +93,7 @@ public record NodeConfig(
         if (problems.isEmpty()) {
             checkAgreement(config, problems);
             TlsConfig.check(config, problems);
+            ArchiveConfig.check(config, problems);
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);

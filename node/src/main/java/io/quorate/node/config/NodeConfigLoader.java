@@ -130,7 +130,8 @@ public final class NodeConfigLoader {
         try {
             settings.put(name, setting(key, text, origin));
         } catch (IllegalArgumentException e) {
-            problems.add(name + " = " + quoted(text) + " (" + origin + "): " + e.getMessage() + noteOn(text));
+            String value = ArchiveConfig.attractsSecrets(key) ? "" : " = " + quoted(text);
+            problems.add(name + value + " (" + origin + "): " + e.getMessage() + noteOn(text));
         }
     }
 

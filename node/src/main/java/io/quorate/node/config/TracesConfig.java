@@ -17,36 +17,31 @@ import java.util.Optional;
 public record TracesConfig(URI endpoint, int maxPerSecond, int rootsPerSecond, Duration slow) {
     private static final int MAX_PORT = 65_535;
 
+    static final ValueType<URI> ENDPOINT = ValueType.of(
+            "an http or https URL",
+            text -> {
+                URI url = webUrl(text, "http://collector:4318");
+                return url.getRawPath().length() <= 1 ? url.resolve("/v1/traces") : url;
+            },
+            URI::toString);
+
     /** Everybody who may see the configuration sees this URL, so it has no place for a secret. */
-    static final ValueType<URI> ENDPOINT = new ValueType<>() {
-        @Override
-        public URI parse(String text) {
-            String expected = "expected " + range() + ", such as http://collector:4318, without a user or a query";
-            URI url;
-            try {
-                url = new URI(text);
-            } catch (URISyntaxException malformed) {
-                throw new IllegalArgumentException(expected, malformed);
-            }
-            boolean web = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
-            boolean server = url.getHost() != null && url.getPort() != 0 && url.getPort() <= MAX_PORT;
-            boolean plain = url.getRawUserInfo() == null && url.getRawQuery() == null && url.getRawFragment() == null;
-            if (!web || !server || !plain) {
-                throw new IllegalArgumentException(expected);
-            }
-            return url.getRawPath().length() <= 1 ? url.resolve("/v1/traces") : url;
+    static URI webUrl(String text, String example) {
+        String expected = "expected an http or https URL, such as " + example + ", without a user or a query";
+        URI url;
+        try {
+            url = new URI(text);
+        } catch (URISyntaxException malformed) {
+            throw new IllegalArgumentException(expected, malformed);
         }
-
-        @Override
-        public String format(URI value) {
-            return value.toString();
+        boolean web = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
+        boolean server = url.getHost() != null && url.getPort() != 0 && url.getPort() <= MAX_PORT;
+        boolean plain = url.getRawUserInfo() == null && url.getRawQuery() == null && url.getRawFragment() == null;
+        if (!web || !server || !plain) {
+            throw new IllegalArgumentException(expected);
         }
-
-        @Override
-        public String range() {
-            return "an http or https URL";
-        }
-    };
+        return url;
+    }
 
     /** Returns empty if traces are off. */
     public static Optional<TracesConfig> of(EffectiveConfig config) {

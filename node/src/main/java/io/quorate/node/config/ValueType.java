@@ -8,12 +8,14 @@ import io.quorate.node.text.TimeSpan;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -34,6 +36,38 @@ interface ValueType<T> {
     /** Whether the value may be a YAML list. Its elements are then joined by commas. */
     default boolean acceptsList() {
         return false;
+    }
+
+    static <T> ValueType<T> of(String range, Function<String, T> parser, Function<T, String> formatter) {
+        return new ValueType<>() {
+            @Override
+            public T parse(String text) {
+                return parser.apply(text);
+            }
+
+            @Override
+            public String format(T value) {
+                return formatter.apply(value);
+            }
+
+            @Override
+            public String range() {
+                return range;
+            }
+        };
+    }
+
+    /** A duration with its unit, from one minute on. */
+    static ValueType<Duration> duration(Duration max) {
+        String range = "1m to " + TimeSpan.format(max);
+        return of(
+                range,
+                text -> {
+                    Duration value = TimeSpan.parse(text);
+                    requireWithin(value.toMillis(), 60_000, max.toMillis(), range);
+                    return value;
+                },
+                TimeSpan::format);
     }
 
     static ValueType<Integer> integer(int min, int max) {

@@ -13,6 +13,7 @@ import io.quorate.node.NodeSettings;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.cluster.security.FirstAdministrator;
 import io.quorate.node.cluster.security.SecuritySetup;
+import io.quorate.node.config.ArchiveConfig;
 import io.quorate.node.config.TracesConfig;
 import io.quorate.node.door.Door;
 import io.quorate.node.protocol.peer.GrpcTransport;
@@ -31,6 +32,7 @@ import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.seam.FileRoom;
+import io.quorate.node.server.archive.NodeArchive;
 import io.quorate.node.server.metrics.NodeMetrics;
 import io.quorate.node.server.surroundings.MachineWatch;
 import io.quorate.raft.Prng;
@@ -100,6 +102,7 @@ public final class QuorateServer implements AutoCloseable {
     private volatile Optional<HttpPorts> http = Optional.empty();
     private volatile Optional<KafkaPort> kafka = Optional.empty();
     private volatile Optional<Tracing> tracing = Optional.empty();
+    private volatile Optional<NodeArchive> archive = Optional.empty();
     private volatile NodeSettings settings;
 
     // Set one by one during the start. If the start fails, the stop finds some of them null.
@@ -274,6 +277,9 @@ public final class QuorateServer implements AutoCloseable {
     }
 
     private void open(UnaryOperator<NodeRuntime.Seams> wrap) {
+        archive = options.configuration()
+                .flatMap(ArchiveConfig::of)
+                .map(config -> new NodeArchive(config, "quorate-" + settings.nodeId() + "-", this::fail));
         tracing = options.configuration()
                 .flatMap(TracesConfig::of)
                 .map(config -> new Tracing(config, settings, loop.clock()));
@@ -368,6 +374,7 @@ public final class QuorateServer implements AutoCloseable {
                 new SecuritySetup(firstAdministrator, entrances::view).withSecret(random::nextBytes));
         entrances.start(runtime.warnings());
         inspection.attachTo(runtime);
+        archive.map(NodeArchive::setup).ifPresent(runtime::archiveInto);
         runtime.start();
         runtimeStarted = true;
         inspection.start();
@@ -457,6 +464,7 @@ public final class QuorateServer implements AutoCloseable {
                 ports.close();
             });
             stopRuntime();
+            archive.ifPresent(NodeArchive::close);
             tracing.ifPresent(Tracing::close);
             CountDownLatch disconnected = new CountDownLatch(1);
             loop.execute(transport::close);

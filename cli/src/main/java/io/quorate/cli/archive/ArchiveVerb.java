@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.archive;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.Verb;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "archive",
+        header = "Work with the archive in a bucket or a directory.",
+        description = "These verbs go to the bucket itself, and need no running node.",
+        synopsisSubcommandLabel = "VERB")
+public final class ArchiveVerb extends Verb {
+
+    private ArchiveVerb(CliContext context) {
+        super(context);
+    }
+
+    public static CommandLine create(CliContext context) {
+        CommandLine archive = new CommandLine(new ArchiveVerb(context));
+        return archive;
+    }
+
+    @Override
+    public Integer call() {
+        throw CliException.usage("no verb given", "quorate archive --help lists them");
+    }
+}

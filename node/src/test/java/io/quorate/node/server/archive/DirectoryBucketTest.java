@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server.archive;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.io.NoSpaceException;
+import io.quorate.node.api.ArchiveTrouble.Kind;
+import io.quorate.node.config.ArchiveConfig;
+import io.quorate.node.replication.base.Shelf;
+import io.quorate.node.replication.bucket.Bucket;
+import io.quorate.node.replication.bucket.DirectoryBucket;
+import io.quorate.node.testing.BucketContract;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@DisplayName("A bucket in a directory")
+class DirectoryBucketTest extends BucketContract {
+    @TempDir
+    Path root;
+
+    @Override
+    protected Bucket open() {
+        return at(root);
+    }
+
+    private static Bucket at(Path directory) {
+        return Buckets.open(
+                new ArchiveConfig(directory.toString(), Optional.empty(), Duration.ZERO, Duration.ZERO), Map.of());
+    }
+
+    @Test
+    @DisplayName("that does not exist is ABSENT for each call, and is not created")
+    void unmounted() {
+        bucket = at(root.resolve("mount"));
+
+        assertFails(Kind.ABSENT, () -> bucket.put("a/object"));
+        assertFails(Kind.ABSENT, () -> bucket.get("a/object", 0, 1));
+        assertFails(Kind.ABSENT, () -> bucket.list("a/", ""));
+        assertFails(Kind.ABSENT, () -> bucket.copy("a/object", "a/copy"));
+        assertFails(Kind.ABSENT, () -> bucket.delete(List.of("a/object")));
+        assertFalse(Files.exists(root.resolve("mount")));
+    }
+
+    @Test
+    @DisplayName("keeps one whole object if two nodes write the same key at once")
+    void shared() {
+        try (Shelf.Upload first = bucket.put("a/object");
+                Shelf.Upload second = at(root).put("a/object")) {
+            first.write(ByteBuffer.wrap(bytes(9)));
+            second.write(ByteBuffer.wrap(bytes(5)));
+            first.commit();
+            second.commit();
+        }
+
+        assertArrayEquals(bytes(5), bucket.get("a/object", 0, 100));
+        assertEquals(List.of("object"), names("a/", ""));
+    }
+
+    @Test
+    @DisplayName("is FULL without space, and REFUSING without the right")
+    void kinds() {
+        bucket = on(
+                () -> {
+                    throw new NoSpaceException("no space", null);
+                },
+                Duration.ofMinutes(1));
+        assertFails(Kind.FULL, () -> bucket.put("a/object"));
+
+        bucket = on(
+                () -> {
+                    throw new AccessDeniedException("a");
+                },
+                Duration.ofMinutes(1));
+        assertFails(Kind.REFUSING, () -> bucket.get("a/object", 0, 1));
+    }
+
+    @Test
+    @DisplayName("is SLOW after the deadline if its mount hangs")
+    void hangs() {
+        CompletableFuture<Object> released = new CompletableFuture<>();
+        bucket = on(released::join, Duration.ofMillis(20));
+
+        assertFails(Kind.SLOW, () -> bucket.get("a/object", 0, 1));
+        assertFails(Kind.SLOW, () -> bucket.put("a/object"));
+        released.complete(true);
+    }
+
+    /** A bucket on a disk whose operations all do the same. */
+    private Bucket on(Callable<Object> operation, Duration deadline) {
+        Disk disk = new DiskDeadline(deadline).on((Disk) Proxy.newProxyInstance(
+                Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (proxy, method, values) -> operation.call()));
+        return new DirectoryBucket(root, disk, disk, () -> 1);
+    }
+}
