@@ -51,6 +51,7 @@ public final class TopicConfigs {
         // A tool that copies a topic to Kafka would fail at these names.
         ROWS.remove(TopicSetting.LEADER_ZONE.name());
         ROWS.remove(TopicSetting.COMPACTION.name());
+        ROWS.remove(TopicSetting.TIERING.name());
     }
 
     private TopicConfigs() {}
@@ -164,7 +165,9 @@ public final class TopicConfigs {
             return row.description()
                     + settings.noteOn(row).map(why -> " Here " + why + ".").orElse("");
         }
-        Optional<String> note = LIMITS.containsKey(name) ? settings.noteOn(row) : Optional.empty();
+        Optional<String> note = LIMITS.containsKey(name) || row.equals(TopicSetting.REMOTE_STORAGE_ENABLE)
+                ? settings.noteOn(row)
+                : Optional.empty();
         return row.description().replace("0 or -1: ", "-1: ")
                 + note.map(why -> " It is " + why + ".").orElse("");
     }

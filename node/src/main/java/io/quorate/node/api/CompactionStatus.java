@@ -7,7 +7,7 @@ import java.util.List;
  * How far one replica is with compaction. Only the obstacle of a leader counts, because the leader takes the steps.
  *
  * @param floor records below this offset are in the base
- * @param baseBytes of the packs on this disk
+ * @param baseBytes of all packs, also those that are only in the archive
  * @param baseRecords in these packs
  * @param cleanBytes of the packs that a sweep has finished: no record there replaces another
  * @param dirtyBytes of the other packs, and of the log above the floor
@@ -48,7 +48,9 @@ public record CompactionStatus(
         /** The last step has failed. */
         FAILING,
         /** The manifest is full, so new records stay in the log. */
-        TOO_MANY_PACKS
+        TOO_MANY_PACKS,
+        /** The topic is tiered, or has records only in the archive, and the node has no {@code archive.url}. */
+        NO_ARCHIVE
     }
 
     public CompactionStatus {

@@ -124,6 +124,10 @@ public record SettingType<T>(Kind kind, String limits, Function<String, T> parse
         return withUnit(number(min, Long.MAX_VALUE), millis(), "milliseconds or a duration, " + min + " or more");
     }
 
+    static SettingType<Long> sizeFrom(long min) {
+        return withUnit(number(min, Long.MAX_VALUE), size(Long.MAX_VALUE), "a size, " + min + " or more");
+    }
+
     /** A size that fits into an int. */
     static SettingType<Long> bytesFrom(long min) {
         return withUnit(

@@ -34,6 +34,8 @@ public record TopicSetting<T>(
     private static final SortedMap<String, TopicSetting<?>> ROWS = new TreeMap<>();
     private static final String WITHOUT_EFFECT = "Stored and returned, without effect.";
     private static final String IF_COMPACTED = "In a compacted topic: ";
+    private static final String IF_TIERED = "In a tiered topic: ";
+    private static final String IF_EITHER = "In a compacted or tiered topic: ";
 
     /** Only the leader of the registry knows the upper limit, which is a part of its configuration. */
     public static final TopicSetting<Long> MAX_BATCH_BYTES = row(
@@ -111,19 +113,60 @@ public record TopicSetting<T>(
             Right.ALTER,
             "a sweep begins when this share of a partition has not been swept.");
 
-    public static final TopicSetting<Long> SEGMENT_BYTES = ofCompaction(
+    public static final TopicSetting<Long> SEGMENT_BYTES = row(
             "segment.bytes",
             bytesFrom(14),
             1L << 30,
             Right.ALTER,
-            "the newest records wait for compaction until they have this size, or fill a segment of the node.");
+            Feature.TOPIC_SETTINGS,
+            IF_EITHER + "the newest records wait until they have this size, or fill a segment of the node.");
 
-    public static final TopicSetting<Long> SEGMENT_MS = ofCompaction(
+    public static final TopicSetting<Long> SEGMENT_MS = row(
             "segment.ms",
             millisFrom(1),
             604_800_000L,
             Right.ALTER,
-            "the newest records wait for compaction for this long, or for a day if that is less.");
+            Feature.TOPIC_SETTINGS,
+            IF_EITHER + "the newest records wait for this long, or for a day if that is less.");
+
+    public static final TopicSetting<Boolean> REMOTE_STORAGE_ENABLE = row(
+            "remote.storage.enable",
+            flag(),
+            false,
+            Right.ALTER,
+            Feature.TOPIC_SETTINGS,
+            "Whether old records are kept only in the archive. A change to `true` also sets `tiering`. After a change to"
+                    + " `false`, the replicas fetch the records back.");
+
+    /** Releases without an archive stored {@link #REMOTE_STORAGE_ENABLE}, so that value alone must never start tiering. */
+    public static final TopicSetting<String> TIERING = row(
+            "tiering",
+            oneOf(List.of("on", "off")),
+            "off",
+            Right.ALTER,
+            Feature.ARCHIVE,
+            "Whether `remote.storage.enable` counts. Set it for a topic that had that setting before feature level 3."
+                    + " Kafka's clients do not see it.");
+
+    public static final TopicSetting<Long> LOCAL_RETENTION_BYTES = row(
+            "local.retention.bytes",
+            SettingType.sizeFrom(-2),
+            -2L,
+            Right.ALTER,
+            Feature.TOPIC_SETTINGS,
+            IF_TIERED
+                    + "archived records leave the disks as long as this much of a partition remains there. -1: no limit."
+                    + " -2: as `retention.bytes`.");
+
+    public static final TopicSetting<Long> LOCAL_RETENTION_MS = row(
+            "local.retention.ms",
+            millisFrom(-2),
+            -2L,
+            Right.ALTER,
+            Feature.TOPIC_SETTINGS,
+            IF_TIERED
+                    + "archived records of this age leave the disks. -1: no limit. -2: as `retention.ms`. If both local"
+                    + " limits are -2, compacted records leave at once.");
 
     public static final TopicSetting<TimestampType> MESSAGE_TIMESTAMP_TYPE = row(
             "message.timestamp.type",
@@ -159,8 +202,6 @@ public record TopicSetting<T>(
         withoutEffect("follower.replication.throttled.replicas", replicas, "");
         withoutEffect("index.interval.bytes", number(0, Integer.MAX_VALUE), 4_096L);
         withoutEffect("leader.replication.throttled.replicas", replicas, "");
-        withoutEffect("local.retention.bytes", number(-2, Long.MAX_VALUE), -2L);
-        withoutEffect("local.retention.ms", number(-2, Long.MAX_VALUE), -2L);
         withoutEffect("max.decompressed.message.bytes", number(-1, Integer.MAX_VALUE), (long) Integer.MAX_VALUE);
         withoutEffect("message.downconversion.enable", flag(), true);
         withoutEffect(
@@ -176,7 +217,6 @@ public record TopicSetting<T>(
         withoutEffect("remote.copy.lag.ms", number(-1, Long.MAX_VALUE), 0L);
         withoutEffect("remote.log.copy.disable", flag(), false);
         withoutEffect("remote.log.delete.on.disable", flag(), false);
-        withoutEffect("remote.storage.enable", flag(), false);
         withoutEffect("segment.index.bytes", number(4, Integer.MAX_VALUE), 10L << 20);
         withoutEffect("segment.jitter.ms", number(0, Long.MAX_VALUE), 0L);
         withoutEffect("unclean.leader.election.enable", flag(), false);
@@ -205,9 +245,14 @@ public record TopicSetting<T>(
         return !description.equals(WITHOUT_EFFECT);
     }
 
-    /** True for a setting that has an effect only in a compacted topic. */
-    public boolean needsCompaction() {
-        return description.startsWith(IF_COMPACTED);
+    /** True for a setting that takes effect when a topic is compacted. */
+    boolean isOfCompaction() {
+        return description.startsWith(IF_COMPACTED) || description.startsWith(IF_EITHER);
+    }
+
+    /** True for a setting that takes effect when a topic is tiered. */
+    boolean isOfTiering() {
+        return description.startsWith(IF_TIERED) || description.startsWith(IF_EITHER);
     }
 
     /** Returns the rows by name. */

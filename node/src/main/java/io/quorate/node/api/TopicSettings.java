@@ -26,6 +26,8 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
      */
     public static final String NO_LIMIT = "-1";
 
+    private static final long AS_RETENTION = -2;
+
     public TopicSettings {
         given = sorted(given);
         resolved = sorted(resolved);
@@ -74,18 +76,79 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
         return with(TopicSetting.CLEANUP_POLICY, "compact").with(TopicSetting.COMPACTION, "on");
     }
 
+    /** Whether old records leave the disks now. A topic that was tiered earlier may still have some only in the archive. */
+    public boolean isTiered() {
+        return get(TopicSetting.REMOTE_STORAGE_ENABLE)
+                && get(TopicSetting.TIERING).equals("on");
+    }
+
+    /** Empty unless the topic is tiered. Earlier releases stored these settings without effect too. */
+    public Optional<Tiering> tiering() {
+        if (!isTiered()) {
+            return Optional.empty();
+        }
+        boolean keepsNoPack = isCompacted()
+                && get(TopicSetting.LOCAL_RETENTION_MS) == AS_RETENTION
+                && get(TopicSetting.LOCAL_RETENTION_BYTES) == AS_RETENTION;
+        return Optional.of(new Tiering(
+                localLimit(TopicSetting.LOCAL_RETENTION_MS, TopicSetting.RETENTION_MS),
+                keepsNoPack ? 0 : localLimit(TopicSetting.LOCAL_RETENTION_BYTES, TopicSetting.RETENTION_BYTES),
+                get(TopicSetting.SEGMENT_BYTES),
+                get(TopicSetting.SEGMENT_MS)));
+    }
+
+    private long localLimit(TopicSetting<Long> local, TopicSetting<Long> total) {
+        return get(local) == AS_RETENTION ? totalLimit(total) : get(local);
+    }
+
+    private long totalLimit(TopicSetting<Long> total) {
+        return isOnlyCompact() || get(total) == 0 ? Tiering.NO_LIMIT : get(total);
+    }
+
+    /** Refuses a tiered topic that would keep more on its disks than in all, as Kafka does. */
+    public Optional<Refusal> whyLocalExceedsTotal() {
+        return whyExceeds(TopicSetting.LOCAL_RETENTION_MS, TopicSetting.RETENTION_MS)
+                .or(() -> whyExceeds(TopicSetting.LOCAL_RETENTION_BYTES, TopicSetting.RETENTION_BYTES));
+    }
+
+    private Optional<Refusal> whyExceeds(TopicSetting<Long> local, TopicSetting<Long> total) {
+        long most = totalLimit(total);
+        return isTiered() && most != Tiering.NO_LIMIT && (get(local) == Tiering.NO_LIMIT || get(local) > most)
+                ? Optional.of(SettingType.refusal(
+                        local.name(),
+                        get(local).toString(),
+                        "exceeds " + total.name() + " = " + most + "; lower it, or set it to -2"))
+                : Optional.empty();
+    }
+
     /** Whether the value of a setting matters for this topic. */
     public boolean uses(TopicSetting<?> setting) {
         if (setting.equals(TopicSetting.COMPACTION)) {
             return asksForCompaction();
         }
-        return setting.needsCompaction() ? isCompacted() : setting.hasEffect();
+        if (setting.equals(TopicSetting.TIERING)) {
+            return get(TopicSetting.REMOTE_STORAGE_ENABLE);
+        }
+        if (setting.isOfCompaction() || setting.isOfTiering()) {
+            return (setting.isOfCompaction() && isCompacted()) || (setting.isOfTiering() && isTiered());
+        }
+        return setting.hasEffect();
     }
 
     /** Says why a setting does not do what its name and value suggest; empty if it does. */
     public Optional<String> noteOn(TopicSetting<?> setting) {
         if (!setting.hasEffect()) {
             return Optional.of("without effect");
+        }
+        boolean needsTiering =
+                setting.equals(TopicSetting.TIERING) || (setting.isOfTiering() && !setting.isOfCompaction());
+        if (needsTiering && !uses(setting)) {
+            return Optional.of("without effect while the topic is not tiered");
+        }
+        if (setting.equals(TopicSetting.REMOTE_STORAGE_ENABLE)
+                && get(TopicSetting.REMOTE_STORAGE_ENABLE)
+                && !isTiered()) {
+            return Optional.of("without effect while tiering is off");
         }
         if (!uses(setting)) {
             return Optional.of(
@@ -187,6 +250,14 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
                     .map(text -> text.isEmpty()
                             ? setting.orElse()
                             : setting.type().read().apply(text));
+        }
+
+        /** Adds {@code tiering=on} if this change switches remote storage on. Sending a stored value again starts nothing. */
+        public Change withTiering(TopicSettings before) {
+            boolean starts = !before.get(TopicSetting.REMOTE_STORAGE_ENABLE)
+                    && get(TopicSetting.REMOTE_STORAGE_ENABLE).orElse(false)
+                    && get(TopicSetting.TIERING).isEmpty();
+            return starts ? with(TopicSetting.TIERING, "on") : this;
         }
 
         public TopicSettings applyTo(TopicSettings settings) {

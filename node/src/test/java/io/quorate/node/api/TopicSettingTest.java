@@ -123,7 +123,8 @@ class TopicSettingTest {
                                 row.type().limits().startsWith("one of ")
                                         ? row.type().limits().length()
                                         : SettingType.MAX_CHARS;
-                            case BOOLEAN, INT, LONG, DOUBLE ->
+                            case BOOLEAN -> "false".length();
+                            case INT, LONG, DOUBLE ->
                                 String.valueOf(-Double.MIN_NORMAL).length();
                         })
                 .sum();

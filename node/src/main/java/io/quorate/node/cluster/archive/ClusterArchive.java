@@ -82,6 +82,7 @@ public final class ClusterArchive {
                 this::folder,
                 groupId ->
                         groupId == GroupName.METADATA.groupId() ? Optional.of(registry) : replicas.archived(groupId));
+        replicas.tierInto(local);
         VOUCH.register(questions, (request, answer) -> answer.accept(new Result.Ok<>(vouch(request))));
         INDEX.register(
                 questions,

@@ -170,6 +170,11 @@ public final class CompactionDiagnosis {
                         "compaction waits, because a pack is damaged",
                         "bring back all replicas, so that the pack is copied from one of them; if none has it intact,"
                                 + " `quorate topic accept-loss` gives up the damaged part");
+            case COMPACTION_OBSTACLE_NO_ARCHIVE ->
+                waits(
+                        progress,
+                        "the topic needs the archive, and the leader's node has none",
+                        "set archive.url on all nodes");
             case COMPACTION_OBSTACLE_FAILING ->
                 waits(progress, "compaction has failed, and is tried again", "the log of the leader's node says why");
             case COMPACTION_OBSTACLE_TOO_MANY_PACKS ->

@@ -115,6 +115,7 @@ public final class MetadataService implements ReplicaListener {
                 features,
                 space,
                 maxTopicBatchBytes,
+                replica.context().archive().isPresent(),
                 this::whyNotLeading,
                 this::whenUpToDate,
                 this::propose);

@@ -5,6 +5,7 @@ import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.SettingType;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Feature;
@@ -33,6 +34,7 @@ public final class TopicChanges {
     private final FeatureGate features;
     private final DiskSpace space;
     private final int maxTopicBatchBytes;
+    private final boolean hasArchive;
     private final Supplier<Optional<Refusal>> whyNotLeading;
     private final BiConsumer<Consumer<Refusal>, Runnable> whenUpToDate;
     private final ClusterReconciler.Proposer proposer;
@@ -44,6 +46,7 @@ public final class TopicChanges {
             FeatureGate features,
             DiskSpace space,
             int maxTopicBatchBytes,
+            boolean hasArchive,
             Supplier<Optional<Refusal>> whyNotLeading,
             BiConsumer<Consumer<Refusal>, Runnable> whenUpToDate,
             ClusterReconciler.Proposer proposer) {
@@ -52,6 +55,7 @@ public final class TopicChanges {
         this.features = features;
         this.space = space;
         this.maxTopicBatchBytes = maxTopicBatchBytes;
+        this.hasArchive = hasArchive;
         this.whyNotLeading = whyNotLeading;
         this.whenUpToDate = whenUpToDate;
         this.proposer = proposer;
@@ -62,7 +66,13 @@ public final class TopicChanges {
             String topic, int partitions, int replicationFactor, TopicSettings settings, Consumer<Outcome> answer) {
         planTopic(topic, partitions, replicationFactor, settings, whyNotLeading)
                 .ifOkOrElse(
-                        copies -> create(topic, partitions, copies, settings, answer),
+                        copies -> create(
+                                topic,
+                                partitions,
+                                copies,
+                                completed(settings.asChange(), TopicSettings.DEFAULT)
+                                        .applyTo(settings),
+                                answer),
                         why -> answer.accept(new Outcome.Refused(why)));
     }
 
@@ -91,7 +101,8 @@ public final class TopicChanges {
                 // These come last, because the registry of a node that does not lead may be behind.
                 .or(() -> features.whyTooLong(topic))
                 .or(() -> EnoughNodes.forRequest(asked, nodes))
-                .or(() -> whyNoPlace(topic, count, settings));
+                .or(() -> whyNoPlace(topic, count, settings))
+                .or(() -> whyNotTiered(settings.asChange(), TopicSettings.DEFAULT));
         return refusal.isPresent()
                 ? new Result.Refused<>(refusal.get())
                 : new Result.Ok<>(MetadataLimits.replicasFor(asked));
@@ -182,7 +193,14 @@ public final class TopicChanges {
                 .ifPresentOrElse(
                         why -> answer.accept(new Outcome.Refused(why)),
                         () -> proposer.accept(
-                                new Change.AlterTopic(topic, groupId, settings, before, added, replicas), answer));
+                                new Change.AlterTopic(
+                                        topic,
+                                        groupId,
+                                        completed(settings, existing.get().settings()),
+                                        before,
+                                        added,
+                                        replicas),
+                                answer));
     }
 
     private Optional<Refusal> whyNotWidened(
@@ -213,12 +231,28 @@ public final class TopicChanges {
                 .or(() -> checkMaxBatchBytes(settings))
                 .or(() -> features.whyNotKnown(settings))
                 .or(() -> reconciler.whyNoSuchZone(settings))
+                .or(() -> whyNotTiered(settings, topic.settings()))
                 .or(() -> replicationFactor == 0
                         ? Optional.empty()
                         : features.whyNotOn(Feature.REPLICA_COUNT, "changes of the number of replicas"))
                 .or(() -> replicationFactor == 0 && added == 0
                         ? Optional.empty()
                         : EnoughNodes.forRequest(copies, reconciler.holders().size()));
+    }
+
+    /** Below the archive's feature level, {@code remote.storage.enable} is only stored. */
+    private TopicSettings.Change completed(TopicSettings.Change change, TopicSettings before) {
+        return registry.features().isOn(Feature.ARCHIVE) ? change.withTiering(before) : change;
+    }
+
+    private Optional<Refusal> whyNotTiered(TopicSettings.Change change, TopicSettings before) {
+        TopicSettings after = completed(change, before).applyTo(before);
+        return after.isTiered() && !before.isTiered() && !hasArchive
+                ? Optional.of(SettingType.refusal(
+                        TopicSetting.REMOTE_STORAGE_ENABLE.name(),
+                        "true",
+                        "needs an archive; set archive.url on all nodes"))
+                : after.whyLocalExceedsTotal();
     }
 
     /** @param groupId the expected group id of partition 0; 0 matches any */

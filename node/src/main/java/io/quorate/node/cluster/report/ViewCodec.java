@@ -238,6 +238,7 @@ public final class ViewCodec {
                             case MEMBER_ABSENT -> CompactionObstacle.COMPACTION_OBSTACLE_MEMBER_ABSENT;
                             case NO_TIME -> CompactionObstacle.COMPACTION_OBSTACLE_NO_TIME;
                             case TOO_MANY_PACKS -> CompactionObstacle.COMPACTION_OBSTACLE_TOO_MANY_PACKS;
+                            case NO_ARCHIVE -> CompactionObstacle.COMPACTION_OBSTACLE_NO_ARCHIVE;
                             case NO_ROOM -> CompactionObstacle.COMPACTION_OBSTACLE_NO_ROOM;
                             case DAMAGED -> CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED;
                             case FAILING -> CompactionObstacle.COMPACTION_OBSTACLE_FAILING;

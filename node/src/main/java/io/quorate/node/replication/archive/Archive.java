@@ -76,7 +76,8 @@ public final class Archive {
         return setup;
     }
 
-    long folder() {
+    /** 0 while this node must not write. */
+    public long folder() {
         return folder.getAsLong();
     }
 

@@ -28,10 +28,13 @@ public final class FileCopy implements AutoCloseable {
         if (!isPieceStart(file, position)) {
             throw new IllegalArgumentException("no piece of " + file + " starts at position " + position);
         }
-        long length = Math.min(file.bytes() - position, Math.max(Blocks.BYTES, maxBytes - maxBytes % Blocks.BYTES));
         try (BlockReader reader = new BlockReader(shelf, file.name())) {
-            return Payload.wrap(reader.intactBlocks(position, (int) length));
+            return Payload.wrap(reader.intactBlocks(position, pieceLength(file, position, maxBytes)));
         }
+    }
+
+    private static int pieceLength(BaseFile file, long position, int maxBytes) {
+        return (int) Math.min(file.bytes() - position, Math.max(Blocks.BYTES, maxBytes - maxBytes % Blocks.BYTES));
     }
 
     public static boolean isPieceStart(BaseFile file, long position) {
@@ -64,6 +67,13 @@ public final class FileCopy implements AutoCloseable {
             return add(readPiece(shelf, file, position, maxBytes));
         } catch (DamagedBaseException damage) {
             return false;
+        }
+    }
+
+    /** Takes the next piece from the pack in the archive. */
+    public void addArchived(Pack remote, int maxBytes) {
+        try (BlockReader reader = new BlockReader(shelf, remote)) {
+            add(Payload.wrap(reader.intactBlocks(position, pieceLength(file, position, maxBytes))));
         }
     }
 

@@ -9,7 +9,11 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -124,12 +128,26 @@ public record Manifest(
         return packs.stream().mapToLong(Pack::bytes).sum();
     }
 
+    /** The size of the packs that are only in the archive. */
+    public long remoteBytes() {
+        return packs.stream()
+                .filter(pack -> !pack.isLocal())
+                .mapToLong(Pack::bytes)
+                .sum();
+    }
+
     public List<Pack> dirtyPacks() {
         return packsAfter(sweptOffset);
     }
 
     public long dirtyBytes() {
         return dirtyPacks().stream().mapToLong(Pack::bytes).sum();
+    }
+
+    /** The packs that have one of these names. */
+    public List<Pack> named(List<String> names) {
+        Set<String> wanted = new TreeSet<>(names);
+        return packs.stream().filter(pack -> wanted.contains(pack.name())).toList();
     }
 
     /** The packs that end after this offset. */
@@ -186,6 +204,17 @@ public record Manifest(
             next.packs = all;
             next.floor = newFloor;
         });
+    }
+
+    /** Puts each of these packs in the place of the one with its name. */
+    public Manifest withPlaces(List<Pack> moved) {
+        Map<String, Pack> byName = new TreeMap<>();
+        moved.forEach(pack -> byName.put(pack.name(), pack));
+        return withPacks(
+                packs.stream()
+                        .map(pack -> byName.getOrDefault(pack.name(), pack))
+                        .toList(),
+                floor);
     }
 
     public Manifest withSweep(long newSweptOffset, long newHorizon) {

@@ -280,6 +280,7 @@ final class BaseCopy {
         HeldBase own = replica.base();
         Set<Pack> old = new LinkedHashSet<>(own.manifest().packs());
         target.packs().forEach(old::remove);
+        old.removeIf(pack -> !pack.isLocal());
         long freedBytes = old.stream().mapToLong(Pack::bytes).sum();
         boolean gains = freedBytes > 0 && context.disk().space().hasRoomForStep(lackingBytes - freedBytes);
         if (!isSafe || !(gains || own.isLost())) {

@@ -7,6 +7,9 @@ import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.api.CompactionStatus.Obstacle;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TierStatus;
+import io.quorate.node.api.Tiering;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.BaseFile;
 import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.base.FileCopy;
@@ -28,14 +31,16 @@ import io.quorate.raft.message.InstallSnapshot;
 import io.quorate.raft.message.Message;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the base of one replica equal to its group's. Only a compacted partition, or one with a base, has a keeper.
+ * Keeps the base of one replica equal to its group's. Only a compacted or tiered partition, or one with a base, has a keeper.
  *
  * <pre>
  *   leader                                        each other member
@@ -63,11 +68,13 @@ public final class BaseKeeper {
     private final Set<NodeId> served = new TreeSet<>();
 
     private Optional<Compaction> settings = Optional.empty();
+    private Optional<Tiering> tiering = Optional.empty();
 
     /** Null unless this replica leads. */
     private @Nullable Steps steps;
 
     private @Nullable BaseCopy copy;
+    private boolean hasReserve;
     private long toldNanos;
 
     /** How many copies have failed since the base was last whole. */
@@ -85,16 +92,24 @@ public final class BaseKeeper {
         this.members = new Members(replica);
         this.gate = new Gate(replica);
         this.loss = new BaseLoss(replica, node, local, members);
-        node.countKeepers(1, context.disk().space());
     }
 
-    public void configure(Optional<Compaction> compaction) {
-        settings = compaction;
+    public void configure(TopicSettings topic) {
+        settings = topic.compaction();
+        tiering = topic.tiering();
+        reserveRoom(compacts() && !local.isStopped());
     }
 
-    /** Whether the topic is compacted, or has been. */
-    public boolean isNeeded() {
-        return settings.isPresent() || replica.base().floor() > 0;
+    private void reserveRoom(boolean wanted) {
+        if (wanted != hasReserve) {
+            hasReserve = wanted;
+            node.countCompacted(wanted ? 1 : -1, context.disk().space());
+        }
+    }
+
+    /** Whether the topic is compacted or tiered, or has a base. */
+    private boolean isNeeded() {
+        return settings.isPresent() || tiering.isPresent() || replica.base().floor() > 0;
     }
 
     public boolean compacts() {
@@ -113,15 +128,15 @@ public final class BaseKeeper {
     /** {@code then} runs when no task changes the base any more. */
     public void stop(Runnable then) {
         loss.refuseWaiting("the replica has stopped");
-        node.countKeepers(-1, context.disk().space());
+        reserveRoom(false);
         local.stop(then);
         endOldWork();
     }
 
     private void endOldWork() {
-        if (steps != null && steps.isOver()) {
-            steps.stop();
-            steps = null;
+        if (steps != null) {
+            steps.stopIfUnwanted();
+            steps = steps.isOver() ? null : steps;
         }
         if (copy != null && !local.isInUse()) {
             copy.stop();
@@ -136,8 +151,8 @@ public final class BaseKeeper {
         if (!local.isInUse() || !isNeeded()) {
             return;
         }
-        if (replica.isRunning() && !replica.isBeingReplaced()) {
-            settings.ifPresent(this::sealSegment);
+        if (replica.isRunning() && !replica.isBeingReplaced() && (compacts() || tiering.isPresent())) {
+            sealSegment();
         }
         offerOrAsk();
         if (!replica.base().isWhole()) {
@@ -151,7 +166,7 @@ public final class BaseKeeper {
     }
 
     /** Each replica seals on its own, because it deletes only whole segments. */
-    private void sealSegment(Compaction compaction) {
+    private void sealSegment() {
         List<SegmentInfo> segments = replica.store().segments();
         SegmentInfo active = segments.get(segments.size() - 1);
         if (segments.size() > 1 && replica.appliedIndex() >= active.baseIndex() - 1) {
@@ -160,14 +175,21 @@ public final class BaseKeeper {
         }
         long since = replica.upkeep().recordsSinceMillis(active);
         long ageMillis = since == 0 ? 0 : context.time().millis() - since;
-        if (new Schedule(compaction, context.time().earliestMillis()).seals(active, ageMillis)) {
+        boolean seals = settings.isPresent()
+                ? new Schedule(settings.get(), context.time().earliestMillis()).seals(active, ageMillis)
+                : Schedule.seals(
+                        active,
+                        ageMillis,
+                        tiering.orElseThrow().segmentBytes(),
+                        tiering.orElseThrow().segmentMillis());
+        if (seals) {
             replica.upkeep().sealSegment();
         }
     }
 
     private void lead() {
         if (steps == null) {
-            steps = new Steps(partition, node, local, members, () -> settings);
+            steps = new Steps(partition, node, local, members, () -> settings, () -> tiering);
         }
         steps.housekeep();
         if (!members.awaitsReport()) {
@@ -432,8 +454,44 @@ public final class BaseKeeper {
                 : List.of();
     }
 
-    public CompactionStatus status() {
+    private boolean leads() {
+        return steps != null && !steps.isOver();
+    }
+
+    private Obstacle shownObstacle() {
+        return leads() ? obstacle : replica.base().isWhole() ? Obstacle.NONE : Obstacle.DAMAGED;
+    }
+
+    public TierStatus tierStatus() {
+        List<Pack> remote = replica.base().manifest().packsAfter(replica.lowWatermark()).stream()
+                .filter(pack -> !pack.isLocal())
+                .toList();
+        if (remote.isEmpty() && tiering.isEmpty()) {
+            return TierStatus.NONE;
+        }
+        Map<Long, Integer> packsByFolder = new TreeMap<>();
+        remote.forEach(pack -> packsByFolder.merge(pack.location().orElseThrow().folder(), 1, Integer::sum));
+        return new TierStatus(
+                remote.stream().mapToLong(Pack::bytes).sum(),
+                remote.isEmpty() ? 0 : remote.get(remote.size() - 1).nextOffset(),
+                packsByFolder,
+                shownObstacle(),
+                leads() ? obstacleSinceMillis : 0);
+    }
+
+    /** Empty unless the topic is compacted or has been, or the base is damaged. */
+    public Optional<CompactionStatus> status() {
         Manifest manifest = replica.base().manifest();
+        boolean hasKeyedPack = !manifest.packs().stream().allMatch(Pack::isVerbatim);
+        return compacts()
+                        || hasKeyedPack
+                        || manifest.sweptOffset() > 0
+                        || !replica.base().isWhole()
+                ? Optional.of(statusOf(manifest))
+                : Optional.empty();
+    }
+
+    private CompactionStatus statusOf(Manifest manifest) {
         long logBytes = replica.isRunning() && !replica.isBeingReplaced()
                 ? replica.store().segments().stream()
                         .filter(segment ->
@@ -441,8 +499,7 @@ public final class BaseKeeper {
                         .mapToLong(SegmentInfo::bytes)
                         .sum()
                 : 0;
-        Steps leading = steps == null || steps.isOver() ? null : steps;
-        Obstacle shown = leading != null ? obstacle : replica.base().isWhole() ? Obstacle.NONE : Obstacle.DAMAGED;
+        Obstacle shown = shownObstacle();
         List<NodeId> awaited = shown == Obstacle.MEMBER_ABSENT
                 ? absent()
                 : shown == Obstacle.MEMBER_COPYING ? members.farBehind() : List.of();
@@ -459,6 +516,6 @@ public final class BaseKeeper {
                 manifest.packs().stream().mapToLong(Pack::tombstones).sum(),
                 shown,
                 awaited.stream().map(member -> MemberId.node(member).value()).toList(),
-                leading == null ? 0 : obstacleSinceMillis);
+                leads() ? obstacleSinceMillis : 0);
     }
 }

@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.compaction;
 
+import io.quorate.node.replication.archive.Archive;
+import io.quorate.node.replication.archive.ArchiveManifest;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.disk.Turns;
 import io.quorate.node.replication.sweep.PackLimits;
 import io.quorate.raft.Prng;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The limits and services that the {@link BaseKeeper}s of one node share. Event loop only. */
@@ -24,17 +31,21 @@ public final class Compactor {
     final PackLimits limits;
     final Prng prng;
 
-    /** One at a time, so that the memory of compaction does not grow with the number of partitions. */
-    final Turns steps = new Turns(1);
+    /** One at a time in each lane, so that the memory of steps does not grow with the number of partitions. */
+    private final Map<Tiers.Lane, Turns> steps = new EnumMap<>(Tiers.Lane.class);
 
     final Turns copies = new Turns(COPIES_AT_ONCE);
     Registry registry = then -> then.accept(false);
-    private int keepers;
+    Optional<Archive> archive = Optional.empty();
+    private int compacted;
 
     /** @param segmentBytes the size of this node's segments. Smaller ones make all limits of a pack smaller */
     public Compactor(BaseFiles files, int segmentBytes, Prng prng) {
         this.files = files;
         this.prng = prng;
+        for (Tiers.Lane lane : Tiers.Lane.values()) {
+            steps.put(lane, new Turns(1));
+        }
         PackLimits most = PackLimits.DEFAULT;
         int packBytes = (int) Math.min(most.packBytes(), segmentBytes);
         this.limits = new PackLimits(
@@ -49,10 +60,24 @@ public final class Compactor {
         registry = current;
     }
 
-    /** Appends leave room for a step while this node has a keeper. */
-    void countKeepers(int change, DiskSpace space) {
-        keepers += change;
-        space.leaveRoomForStep(keepers > 0 ? roomFor(Long.MAX_VALUE) : 0);
+    /** Call it before the first step, if the node has an archive. */
+    public void tierInto(Archive given) {
+        archive = Optional.of(given);
+    }
+
+    Turns turnsOf(Tiers.Lane lane) {
+        return Objects.requireNonNull(steps.get(lane));
+    }
+
+    /** The base of the {@linkplain Archive#usedManifest used manifest}. */
+    Optional<Manifest> archivedBase(long groupId) {
+        return archive.flatMap(found -> found.usedManifest(groupId)).map(ArchiveManifest::base);
+    }
+
+    /** Appends leave room for a step while this node has a compacted partition. */
+    void countCompacted(int change, DiskSpace space) {
+        compacted += change;
+        space.leaveRoomForStep(compacted > 0 ? roomFor(Long.MAX_VALUE) : 0);
     }
 
     /** The room that a step needs for this much input. */

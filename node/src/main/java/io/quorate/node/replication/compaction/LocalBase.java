@@ -53,6 +53,10 @@ final class LocalBase {
         return onReleased == null && (replica.isRunning() || replica.isQuarantined());
     }
 
+    boolean isStopped() {
+        return onReleased != null;
+    }
+
     boolean isFree() {
         return !isClaimed && isInUse();
     }

@@ -35,10 +35,13 @@ record Schedule(Compaction settings, long earliestMillis) {
 
     /** @param ageMillis of the first records of the active segment */
     boolean seals(SegmentInfo active, long ageMillis) {
-        long longest =
-                Math.min(Math.min(settings.segmentMillis(), LONGEST_SEGMENT_MILLIS), slackMillis() / SEGMENTS_PER_LAG);
+        long longest = Math.min(settings.segmentMillis(), slackMillis() / SEGMENTS_PER_LAG);
+        return seals(active, ageMillis, settings.segmentBytes(), longest);
+    }
+
+    static boolean seals(SegmentInfo active, long ageMillis, long segmentBytes, long segmentMillis) {
         return active.nextOffset() > active.baseOffset()
-                && (active.bytes() >= settings.segmentBytes() || ageMillis >= longest);
+                && (active.bytes() >= segmentBytes || ageMillis >= Math.min(segmentMillis, LONGEST_SEGMENT_MILLIS));
     }
 
     private long slackMillis() {

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,12 +59,14 @@ final class StepRun {
     /**
      * @param begin runs in the background, and returns nothing if there is nothing to do
      * @param finish completes the manifest that the step has made, on the event loop
+     * @param detachable present if the work waits for the bucket. It is then the step's only way to the disk
      */
     record Plan(
             StepName name,
             Function<LogStore, Optional<Step>> begin,
             UnaryOperator<Manifest> finish,
-            boolean awaitsMembers) {}
+            boolean awaitsMembers,
+            Optional<DetachableShelf> detachable) {}
 
     private final PartitionReplica partition;
     private final Replica replica;
@@ -75,8 +78,10 @@ final class StepRun {
     private final Consumer<Outcome> onEnded;
     private @Nullable Step step;
 
-    /** True while no task is under way, so that the step can end at once. */
+    /** True while no task is under way but one that waits for the bucket, so that the step can end at once. */
     private boolean isWaiting;
+
+    private boolean isInBucket;
 
     private boolean hasEnded;
 
@@ -103,9 +108,9 @@ final class StepRun {
         registry.whenCurrent(isCurrent -> resume(isCurrent ? this::begin : this::giveUp));
     }
 
-    /** Ends the step soon. Call it when the step is not wanted any more. */
-    void stop() {
-        if (isWaiting) {
+    /** Ends the step soon if it is not wanted any more. */
+    void stopIfUnwanted() {
+        if (isWaiting && !isWanted.getAsBoolean()) {
             giveUp();
         }
     }
@@ -153,11 +158,16 @@ final class StepRun {
             return;
         }
         long startNanos = members.nowNanos();
-        onLog(store -> begun.work(), bytes -> {
+        Consumer<Long> then = bytes -> {
             long tookNanos = members.nowNanos() - startNanos;
             long dueNanos = bytes * 1_000_000_000 / BYTES_PER_SECOND;
             pause(Math.max(dueNanos - tookNanos, tookNanos / WORK_PER_PAUSE), () -> work(begun));
-        });
+        };
+        if (plan.detachable().isPresent()) {
+            inBucket(begun, then);
+        } else {
+            onLog(store -> begun.work(), then);
+        }
     }
 
     private void awaitMembers(Step done, long sinceNanos) {
@@ -183,18 +193,40 @@ final class StepRun {
                         refusal -> giveUp())));
     }
 
-    /** A step that throws has changed nothing. All replicas would throw alike, so this one must not fail by it. */
     private <T> void onLog(Function<LogStore, T> work, Consumer<T> then) {
-        Function<LogStore, T> contained = store -> {
-            try {
-                return work.apply(store);
-            } catch (StorageException fault) {
-                throw fault;
-            } catch (RuntimeException unexpected) {
-                throw new StorageException(local.shelf().pathOf(plan.name().toString()), "cannot be made", unexpected);
-            }
-        };
-        replica.access().offload(replica.context().backgroundExecutor(), contained, then, this::fail);
+        replica.access()
+                .offload(
+                        replica.context().backgroundExecutor(),
+                        store -> contained(() -> work.apply(store)),
+                        then,
+                        this::fail);
+    }
+
+    private void inBucket(Step begun, Consumer<Long> then) {
+        isWaiting = true;
+        isInBucket = true;
+        loop.offload(
+                replica.context().archive().orElseThrow().setup().uploads(),
+                () -> contained(begun::work),
+                bytes -> {
+                    isInBucket = false;
+                    resume(() -> then.accept(bytes));
+                },
+                fault -> {
+                    isInBucket = false;
+                    resume(() -> fail(fault));
+                });
+    }
+
+    /** A step that throws has changed nothing. All replicas would throw alike, so this one must not fail by it. */
+    private <T> T contained(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (StorageException fault) {
+            throw fault;
+        } catch (RuntimeException unexpected) {
+            throw new StorageException(local.shelf().pathOf(plan.name().toString()), "cannot be made", unexpected);
+        }
     }
 
     private void fail(StorageException fault) {
@@ -205,7 +237,7 @@ final class StepRun {
         }
         if (isWanted.getAsBoolean()) {
             LOG.warn(
-                    "{} on {}: a step of compaction has failed: {}",
+                    "{} on {}: a step of compaction or tiering has failed: {}",
                     replica.name(),
                     replica.context().self(),
                     fault.getMessage(),
@@ -228,7 +260,8 @@ final class StepRun {
         if (open == null) {
             onEnded.accept(outcome);
         } else {
-            local.tidy(replica.context().backgroundExecutor(), open::close, () -> onEnded.accept(outcome));
+            Runnable close = isInBucket ? plan.detachable().orElseThrow()::detach : open::close;
+            local.tidy(replica.context().backgroundExecutor(), close, () -> onEnded.accept(outcome));
         }
     }
 }

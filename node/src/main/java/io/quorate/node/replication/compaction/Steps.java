@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.compaction;
 
+import io.quorate.logstore.LogStore;
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Compaction;
 import io.quorate.node.api.CompactionStatus.Obstacle;
+import io.quorate.node.api.Tiering;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.compaction.StepRun.Outcome;
+import io.quorate.node.replication.compaction.Tiers.Lane;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.sweep.Step;
@@ -17,6 +21,7 @@ import io.quorate.node.replication.transaction.Outcomes;
 import io.quorate.node.time.ClusterClock;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -26,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * Chooses the steps of one leadership, and takes them one at a time. It works in rounds: it packs all that could be
  * packed when the round began, and then sweeps if that is due. So neither kind of step keeps the other waiting for ever.
  *
- * <p>A third kind writes only a manifest. It notes a confirmation, a trim or a break. Event loop only.
+ * <p>A third kind writes only a manifest. It notes a confirmation, a trim or a break. The moves of {@link Tiers}
+ * take turns with compaction. Event loop only.
  */
 final class Steps {
     /** A sweep that only removes tombstones or trimmed records waits this many times as long as the last sweep took. */
@@ -34,28 +40,8 @@ final class Steps {
 
     private static final int LONGEST_PAUSE_ROUNDS = 64;
 
-    /** A step that writes no pack. */
-    private static final Step ONLY_MANIFEST = new Step() {
-        @Override
-        public long work() {
-            return 0;
-        }
-
-        @Override
-        public boolean isDone() {
-            return true;
-        }
-
-        @Override
-        public Manifest applyTo(Manifest manifest) {
-            return manifest;
-        }
-
-        @Override
-        public void close() {
-            // Nothing is open.
-        }
-    };
+    /** @param start begins the step, in a turn of its lane */
+    private record Work(Lane lane, Runnable start) {}
 
     private final PartitionReplica partition;
     private final Replica replica;
@@ -64,11 +50,15 @@ final class Steps {
     private final LocalBase local;
     private final Members members;
     private final Supplier<Optional<Compaction>> settings;
+    private final Supplier<Optional<Tiering>> tiering;
+    private final Tiers tiers;
     private final long term;
     private final Runnable turn;
 
-    /** True from the request for the node's turn to its end. */
-    private boolean hasEntered;
+    /** Null except from the request for the node's turn to its end. */
+    private @Nullable Lane entered;
+
+    private boolean hasMovedLast;
 
     private @Nullable StepRun run;
     private long number;
@@ -91,7 +81,8 @@ final class Steps {
             Compactor node,
             LocalBase local,
             Members members,
-            Supplier<Optional<Compaction>> settings) {
+            Supplier<Optional<Compaction>> settings,
+            Supplier<Optional<Tiering>> tiering) {
         this.partition = partition;
         this.replica = partition.replica();
         this.time = replica.context().time();
@@ -99,6 +90,8 @@ final class Steps {
         this.local = local;
         this.members = members;
         this.settings = settings;
+        this.tiering = tiering;
+        this.tiers = new Tiers(replica, node, members);
         this.term = replica.core().term();
         this.restUntilNanos = members.nowNanos();
         this.turn = () -> replica.context().loop().execute(this::onTurn);
@@ -110,7 +103,7 @@ final class Steps {
 
     /** Why the work that is due has not been done. */
     Obstacle trouble() {
-        return trouble;
+        return trouble == Obstacle.NONE ? tiers.trouble() : trouble;
     }
 
     void housekeep() {
@@ -120,26 +113,29 @@ final class Steps {
         }
     }
 
-    /** Ends the work soon. Call it when the leadership {@link #isOver}. */
-    void stop() {
+    /** Ends the work soon if it is not wanted any more, as when the leadership {@link #isOver}. */
+    void stopIfUnwanted() {
         if (run != null) {
-            run.stop();
-        } else {
+            run.stopIfUnwanted();
+        } else if (isOver()) {
             leave();
         }
     }
 
     private void enterIfDue() {
-        if (!hasEntered && next().isPresent()) {
-            hasEntered = true;
-            node.steps.enter(turn);
+        if (entered == null) {
+            next().ifPresent(work -> {
+                entered = work.lane();
+                node.turnsOf(work.lane()).enter(turn);
+            });
         }
     }
 
     private void onTurn() {
-        if (hasEntered) {
+        if (entered != null) {
             try {
-                next().ifPresent(Runnable::run);
+                next().filter(work -> work.lane() == entered)
+                        .ifPresent(work -> work.start().run());
             } finally {
                 if (run == null) {
                     leave();
@@ -149,8 +145,11 @@ final class Steps {
     }
 
     private void leave() {
-        hasEntered = false;
-        node.steps.leave(turn);
+        Lane left = entered;
+        entered = null;
+        if (left != null) {
+            node.turnsOf(left).leave(turn);
+        }
     }
 
     private boolean mayWork() {
@@ -165,28 +164,57 @@ final class Steps {
     }
 
     /** Finds the next work that is due and possible. */
-    private Optional<Runnable> next() {
+    private Optional<Work> next() {
         if (!mayWork() || !local.isFree() || members.awaitsReport()) {
             return Optional.empty();
         }
         Manifest manifest = replica.base().manifest();
         boolean hasFailed = trouble == Obstacle.FAILING;
         trouble = Obstacle.NONE;
-        Optional<Runnable> work = schedule()
+        Optional<Work> compaction = schedule()
                 .filter(schedule -> !replica.isBehindBase())
                 .flatMap(schedule -> nextInRound(schedule, manifest));
+        Optional<Work> move = replica.isBehindBase()
+                ? Optional.empty()
+                : tiers.next(tiering.get(), settings.get().isPresent())
+                        .map(found -> new Work(found.lane(), () -> move(found)));
+        Optional<Work> work = hasMovedLast ? compaction.or(() -> move) : move.or(() -> compaction);
         boolean isOutdated = isOutdated(manifest);
         if (hasFailed && (work.isPresent() || isOutdated)) {
             trouble = Obstacle.FAILING;
         }
-        if (work.isPresent() || !isOutdated) {
+        // Work that fails for want of the bucket must not keep a break out of the manifest.
+        if (!isOutdated || (work.isPresent() && !(hasFailed && work.get().lane() != Lane.DISK))) {
             return work;
         }
-        return Optional.of(() -> start(
-                name -> new StepRun.Plan(name, store -> Optional.of(ONLY_MANIFEST), this::noted, false), this::end));
+        return Optional.of(new Work(
+                Lane.DISK, () -> start(name -> onDisk(name, store -> Optional.of(Step.of(same -> same))), this::end)));
     }
 
-    private Optional<Runnable> nextInRound(Schedule schedule, Manifest manifest) {
+    private StepRun.Plan onDisk(StepName name, Function<LogStore, Optional<Step>> begin) {
+        return new StepRun.Plan(name, begin, this::noted, false, Optional.empty());
+    }
+
+    private void move(Tiers.Move move) {
+        Optional<DetachableShelf> shelf = shelfFor(move.lane());
+        Optional<Tiering> begunWith = tiering.get();
+        start(
+                name -> new StepRun.Plan(
+                        name, store -> Optional.of(move.step().apply(orLocal(shelf), name)), this::noted, false, shelf),
+                () -> tiering.get().equals(begunWith) && tiers.isValid(move),
+                this::end);
+        hasMovedLast = true;
+    }
+
+    private Optional<DetachableShelf> shelfFor(Lane lane) {
+        return lane == Lane.DISK ? Optional.empty() : Optional.of(new DetachableShelf(local.shelf()));
+    }
+
+    private Shelf orLocal(Optional<DetachableShelf> shelf) {
+        return shelf.isPresent() ? shelf.get() : local.shelf();
+    }
+
+    private Optional<Work> nextInRound(Schedule schedule, Manifest manifest) {
         long from = Math.max(manifest.floor(), replica.lowWatermark());
         long stable = partition.log().stableOffset();
         List<SegmentInfo> segments =
@@ -201,29 +229,32 @@ final class Steps {
         boolean isPacking = !segments.isEmpty() && (packUntil < 0 || from < packUntil);
         long segmentBytes = segments.stream().mapToLong(SegmentInfo::bytes).sum();
         boolean canPack = !segments.isEmpty() && hasRow(manifest) && hasRoom(segmentBytes);
-        if (!(isPacking && canPack) && isSweepDue(schedule, manifest) && hasRoom(manifest.bytes())) {
+        Lane lane = manifest.remoteBytes() == 0 ? Lane.DISK : Lane.BUCKET;
+        boolean canRead = lane == Lane.DISK || node.archive.isPresent();
+        if (!(isPacking && canPack) && canRead && isSweepDue(schedule, manifest) && hasRoomForSweep(manifest)) {
             if (members.farBehind().isEmpty()) {
-                return Optional.of(() -> sweep(schedule, manifest));
+                return Optional.of(new Work(lane, () -> sweep(schedule, manifest, shelfFor(lane))));
             }
             trouble = Obstacle.MEMBER_COPYING;
         }
-        return canPack ? Optional.of(() -> pack(from, segments)) : passTrimmedRecords(manifest);
+        return canPack ? Optional.of(new Work(Lane.DISK, () -> pack(from, segments))) : passTrimmedRecords(manifest);
     }
 
     /** A member that has lost the only base of its floor needs another, even if no record is left to pack. */
-    private Optional<Runnable> passTrimmedRecords(Manifest manifest) {
+    private Optional<Work> passTrimmedRecords(Manifest manifest) {
         long floor = members.highestDamagedFloor();
         long lowWatermark = replica.lowWatermark();
         if (floor <= manifest.floor() || floor > lowWatermark) {
             return Optional.empty();
         }
-        return Optional.of(() -> start(
-                name -> new StepRun.Plan(
-                        name,
-                        store -> LogPacking.beginEmpty(store, local.shelf(), name, floor, lowWatermark, node.limits),
-                        this::noted,
-                        false),
-                this::end));
+        return Optional.of(new Work(
+                Lane.DISK,
+                () -> start(
+                        name -> onDisk(
+                                name,
+                                store -> LogPacking.beginEmpty(
+                                        store, local.shelf(), name, floor, lowWatermark, node.limits)),
+                        this::end)));
     }
 
     private boolean isSweepDue(Schedule schedule, Manifest manifest) {
@@ -239,6 +270,19 @@ final class Steps {
     private boolean hasRow(Manifest manifest) {
         trouble = manifest.isFull() ? Obstacle.TOO_MANY_PACKS : trouble;
         return !manifest.isFull();
+    }
+
+    /** A sweep makes local what it rewrites. A tiered base may be larger than the disk, so those packs must leave first. */
+    private boolean hasRoomForSweep(Manifest manifest) {
+        if (tiering.get().isPresent()
+                && node.archive.isPresent()
+                && tiers.isShortOfRoom()
+                && manifest.remoteBytes() > 0
+                && manifest.packs().stream().anyMatch(Pack::isLocal)) {
+            trouble = Obstacle.NO_ROOM;
+            return false;
+        }
+        return hasRoom(manifest.bytes());
     }
 
     private boolean hasRoom(long inputBytes) {
@@ -273,11 +317,9 @@ final class Steps {
         replica.upkeep().pin(from);
         Outcomes outcomes = partition.log().outcomesFrom(from);
         start(
-                name -> new StepRun.Plan(
+                name -> onDisk(
                         name,
-                        store -> LogPacking.begin(store, outcomes, local.shelf(), name, from, segments, node.limits),
-                        this::noted,
-                        false),
+                        store -> LogPacking.begin(store, outcomes, local.shelf(), name, from, segments, node.limits)),
                 outcome -> {
                     replica.upkeep().unpin();
                     packUntil = outcome == Outcome.HELD ? packUntil : 0;
@@ -285,20 +327,21 @@ final class Steps {
                 });
     }
 
-    private void sweep(Schedule schedule, Manifest manifest) {
+    private void sweep(Schedule schedule, Manifest manifest, Optional<DetachableShelf> shelf) {
         long lowWatermark = replica.lowWatermark();
         long startNanos = members.nowNanos();
         Sweep sweep =
-                new Sweep(local.shelf(), manifest, lowWatermark, schedule.tombstonesBefore(manifest), node.limits);
+                new Sweep(orLocal(shelf), manifest, lowWatermark, schedule.tombstonesBefore(manifest), node.limits);
         packUntil = -1;
-        sweepOn(sweep, manifest.bytes(), schedule.settings(), () -> {
+        sweepOn(sweep, shelf, manifest.bytes(), schedule.settings(), () -> {
             sweptLowWatermark = lowWatermark;
             restUntilNanos = members.nowNanos() + REST_PER_SWEEP * (members.nowNanos() - startNanos);
         });
     }
 
     /** The sweep keeps the node's turn between its steps, because it holds memory. */
-    private void sweepOn(Sweep sweep, long bytesBefore, Compaction begunWith, Runnable onFinished) {
+    private void sweepOn(
+            Sweep sweep, Optional<DetachableShelf> shelf, long bytesBefore, Compaction begunWith, Runnable onFinished) {
         start(
                 name -> new StepRun.Plan(
                         name,
@@ -306,15 +349,16 @@ final class Steps {
                         next -> sweep.isFinished()
                                 ? next.withLastSweep(time.millis(), Math.max(0, bytesBefore - next.bytes()))
                                 : next,
-                        true),
+                        true,
+                        shelf),
                 outcome -> {
                     if (outcome == Outcome.HELD && sweep.isFinished()) {
                         onFinished.run();
                     } else if (outcome == Outcome.HELD
                             && mayWork()
                             && settings.get().equals(Optional.of(begunWith))
-                            && hasRoom(replica.base().manifest().bytes())) {
-                        sweepOn(sweep, bytesBefore, begunWith, onFinished);
+                            && hasRoomForSweep(replica.base().manifest())) {
+                        sweepOn(sweep, shelf, bytesBefore, begunWith, onFinished);
                         return;
                     }
                     end(outcome);
@@ -322,6 +366,11 @@ final class Steps {
     }
 
     private void start(Function<StepName, StepRun.Plan> plan, Consumer<Outcome> onEnded) {
+        start(plan, () -> true, onEnded);
+    }
+
+    private void start(Function<StepName, StepRun.Plan> plan, BooleanSupplier isWanted, Consumer<Outcome> onEnded) {
+        hasMovedLast = false;
         local.claim();
         Optional<Compaction> begunWith = settings.get();
         // An accepted loss names a base too.
@@ -333,7 +382,7 @@ final class Steps {
                 local,
                 members,
                 plan.apply(name),
-                () -> mayWork() && settings.get().equals(begunWith),
+                () -> mayWork() && settings.get().equals(begunWith) && isWanted.getAsBoolean(),
                 onEnded);
         run = started;
         started.start(node.registry);

@@ -8,6 +8,7 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TierStatus;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.compaction.BaseKeeper;
@@ -29,7 +30,7 @@ final class HostedPartition implements HostedReplica {
     private final PartitionReplica partition;
     private final Compactor compactor;
 
-    /** Null until the topic is compacted, or any replica turns out to have a base. */
+    /** Null until the topic is compacted or tiered, or any replica turns out to have a base. */
     private @Nullable BaseKeeper keeper;
 
     private boolean mayRecycle;
@@ -50,7 +51,7 @@ final class HostedPartition implements HostedReplica {
             replica().hold(base);
             keeper();
         }
-        configureCompaction(settings.compaction());
+        configureBase(settings);
     }
 
     PartitionReplica partition() {
@@ -77,14 +78,14 @@ final class HostedPartition implements HostedReplica {
     @Override
     public void configure(TopicSettings settings) {
         partition.configure(settings);
-        configureCompaction(settings.compaction());
+        configureBase(settings);
     }
 
-    private void configureCompaction(Optional<Compaction> compaction) {
-        if (compaction.isPresent() || keeper != null) {
-            keeper().configure(compaction);
+    private void configureBase(TopicSettings settings) {
+        if (settings.isCompacted() || settings.isTiered() || keeper != null) {
+            keeper().configure(settings);
         }
-        if (erases != compaction.filter(Compaction::erases).isPresent()) {
+        if (erases != settings.compaction().filter(Compaction::erases).isPresent()) {
             erases = !erases;
             partition.setErasing(erases);
             setRecycling(mayRecycle);
@@ -159,7 +160,12 @@ final class HostedPartition implements HostedReplica {
 
     @Override
     public Optional<CompactionStatus> compaction() {
-        return Optional.ofNullable(keeper).filter(BaseKeeper::isNeeded).map(BaseKeeper::status);
+        return Optional.ofNullable(keeper).flatMap(BaseKeeper::status);
+    }
+
+    @Override
+    public TierStatus tier() {
+        return keeper == null ? TierStatus.NONE : keeper.tierStatus();
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TierStatus;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.archive.ArchivedReplica;
 import io.quorate.node.replication.group.GroupLog;
@@ -59,6 +60,10 @@ public interface HostedReplica extends ArchivedReplica {
     /** Empty unless the replica is compacted, or has been. */
     default Optional<CompactionStatus> compaction() {
         return Optional.empty();
+    }
+
+    default TierStatus tier() {
+        return TierStatus.NONE;
     }
 
     /** Only on a leader. False unless the member has reported that its base, if it needs one, is whole. */

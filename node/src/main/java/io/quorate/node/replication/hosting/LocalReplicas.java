@@ -9,6 +9,7 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.archive.ArchivedReplica;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.compaction.Compactor;
@@ -145,7 +146,6 @@ public final class LocalReplicas {
         partitionLogs = logs;
     }
 
-    /** Says how a leader makes sure of its topic's settings before it compacts. */
     /** Call it before the first log of a partition is open. */
     public void askAboutTransactions(TransactionCoordinators asked) {
         coordinators = asked;
@@ -156,6 +156,12 @@ public final class LocalReplicas {
         find(name).orRefuse(answer, found -> found.run(partition -> partition.endTransaction(end, answer)));
     }
 
+    /** Says where the packs of tiered topics go. */
+    public void tierInto(Archive archive) {
+        compactor.tierInto(archive);
+    }
+
+    /** Says how a leader makes sure of its topic's settings before it compacts. */
     public void checkSettingsWith(Compactor.Registry registry) {
         compactor.checkSettingsWith(registry);
     }

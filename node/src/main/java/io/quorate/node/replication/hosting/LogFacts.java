@@ -3,6 +3,7 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.SegmentInfo;
+import io.quorate.node.api.TierStatus;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
@@ -14,7 +15,7 @@ import java.util.OptionalLong;
  * The extent of a running replica's log, at one moment. The offsets are those after the last record.
  *
  * @param leaderId the leader's node; 0 if the replica knows none
- * @param bytes the size on the disk, with the packs of its base; empty while the log is being replaced
+ * @param bytes the size on the disk, with the local packs of its base; empty while the log is being replaced
  */
 public record LogFacts(
         long generation,
@@ -25,7 +26,8 @@ public record LogFacts(
         long receivedOffset,
         boolean isIdle,
         boolean isVoter,
-        OptionalLong bytes) {
+        OptionalLong bytes,
+        TierStatus tier) {
     static LogFacts of(HostedReplica hosted) {
         Replica replica = hosted.replica();
         RaftCore core = replica.core();
@@ -46,7 +48,10 @@ public record LogFacts(
                 core.nextOffset(),
                 core.isQuiescent(),
                 core.membership().isVoter(core.self()),
-                isReadable ? OptionalLong.of(bytesOf(replica.store()) + base.bytes()) : OptionalLong.empty());
+                isReadable
+                        ? OptionalLong.of(bytesOf(replica.store()) + base.bytes() - base.remoteBytes())
+                        : OptionalLong.empty(),
+                hosted.tier());
     }
 
     private static long bytesOf(LogStore store) {

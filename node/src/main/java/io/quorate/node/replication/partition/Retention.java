@@ -75,7 +75,7 @@ public record Retention(long millis, long bytes) {
      * @param lowWatermark the current mark; the result is never lower
      * @param earliestMillis lower bound of the current time; 0 if it is unknown, and then no record is too old
      */
-    long lowWatermark(List<SegmentInfo> segments, long lastIndex, long lowWatermark, long earliestMillis) {
+    public long lowWatermark(List<SegmentInfo> segments, long lastIndex, long lowWatermark, long earliestMillis) {
         long left = segments.stream().mapToLong(SegmentInfo::bytes).sum();
         long keepFrom = lowWatermark;
         long[] newest = newestMillis(segments, earliestMillis);
@@ -110,7 +110,7 @@ public record Retention(long millis, long bytes) {
     }
 
     /** The packs above the low-water mark as if they were sealed segments, and then the segments above the floor. */
-    static List<SegmentInfo> withPacks(Manifest manifest, List<SegmentInfo> segments, long lowWatermark) {
+    public static List<SegmentInfo> withPacks(Manifest manifest, List<SegmentInfo> segments, long lowWatermark) {
         List<SegmentInfo> all = new ArrayList<>();
         for (Pack pack : manifest.packsAfter(lowWatermark)) {
             all.add(new SegmentInfo(

@@ -2,12 +2,38 @@
 package io.quorate.node.replication.sweep;
 
 import io.quorate.node.replication.base.Manifest;
+import java.util.function.UnaryOperator;
 
 /**
  * Writes new packs for the next manifest. The work comes in pieces, so that the caller can pace and cancel it. After an
  * exception a step can only be closed. One thread at a time.
  */
 public interface Step extends AutoCloseable {
+    /** A step that writes no pack. */
+    static Step of(UnaryOperator<Manifest> change) {
+        return new Step() {
+            @Override
+            public long work() {
+                return 0;
+            }
+
+            @Override
+            public boolean isDone() {
+                return true;
+            }
+
+            @Override
+            public Manifest applyTo(Manifest manifest) {
+                return change.apply(manifest);
+            }
+
+            @Override
+            public void close() {
+                // Nothing is open.
+            }
+        };
+    }
+
     /** Does the next piece of the work, and returns the bytes that it has read and written. Blocks. */
     long work();
 

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.compaction;
+
+import io.quorate.logstore.SegmentInfo;
+import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.CompactionStatus.Obstacle;
+import io.quorate.node.api.Tiering;
+import io.quorate.node.replication.archive.Archive;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.Shelf;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.disk.DiskSpace;
+import io.quorate.node.replication.partition.Retention;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.sweep.Step;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+
+/**
+ * Decides which packs of a leader's base are on the disks, and which are only in the archive.
+ *
+ * <pre>
+ *   tiered       [ remote ][ remote ][ local ]│ log       archived records leave when the local retention lets them
+ *   not tiered   [ remote ][ local  ][ local ]│ log       the packs come back, the newest first
+ * </pre>
+ *
+ * <p>A pack gets its location only from the {@linkplain Archive#usedManifest used manifest}. The archive then keeps it for as long
+ * as a base has it. Event loop only.
+ */
+final class Tiers {
+
+    /** Where a step waits. Each kind has its own turns, so that the bucket holds up no step that can do without it. */
+    enum Lane {
+        DISK,
+        /** It reads one small object. */
+        SNAPSHOT,
+        /** It reads whole packs from the bucket. */
+        BUCKET
+    }
+
+    /** @param taken the packs that it takes from the used manifest */
+    record Move(Lane lane, List<Pack> taken, BiFunction<Shelf, StepName, Step> step) {}
+
+    private final Replica replica;
+    private final Compactor node;
+    private final Members members;
+    private Obstacle trouble = Obstacle.NONE;
+
+    Tiers(Replica replica, Compactor node, Members members) {
+        this.replica = replica;
+        this.node = node;
+        this.members = members;
+    }
+
+    /** Why {@link #next} has found no move although one is due. */
+    Obstacle trouble() {
+        return trouble;
+    }
+
+    /** @param isCompacted then only compaction raises the floor */
+    Optional<Move> next(Optional<Tiering> tiering, boolean isCompacted) {
+        List<Pack> held = replica.base().manifest().packsAfter(replica.lowWatermark());
+        boolean needsArchive = tiering.isPresent() || !held.stream().allMatch(Pack::isLocal);
+        trouble = needsArchive && node.archive.isEmpty() ? Obstacle.NO_ARCHIVE : Obstacle.NONE;
+        if (!needsArchive || node.archive.isEmpty()) {
+            return Optional.empty();
+        }
+        long folder = node.archive.get().folder();
+        long until = tiering.map(this::releasedOffset).orElse(0L);
+        Predicate<Pack> moves = pack -> pack.isLocal()
+                ? pack.nextOffset() <= until
+                : pack.location().orElseThrow().folder() != folder;
+        boolean rises = !isCompacted && until > replica.keepFromOffset();
+        // The question costs each new leader a manifest, so an idle partition does not ask.
+        Optional<Move> move = rises || held.stream().anyMatch(moves)
+                ? archived().flatMap(archived -> (rises ? raise(archived, until) : Optional.<Move>empty())
+                        .or(() -> relocate(archived, held.stream().filter(moves).toList())))
+                : Optional.empty();
+        return tiering.isPresent() ? move : move.or(() -> download(held));
+    }
+
+    private Optional<Manifest> archived() {
+        return node.archivedBase(replica.name().groupId());
+    }
+
+    /** False if the archive has given up a pack since the move began, so that it may delete it. */
+    boolean isValid(Move move) {
+        return move.taken().isEmpty()
+                || archived()
+                        .filter(archived -> new LinkedHashSet<>(archived.packs()).containsAll(move.taken()))
+                        .isPresent();
+    }
+
+    /** Whether the disk of a member runs short. Only a full one is reported. */
+    boolean isShortOfRoom() {
+        DiskSpace space = replica.context().disk().space();
+        return space.level() != SpaceLevel.PLENTY || !members.others().stream().allMatch(space::hasRoom);
+    }
+
+    /** The records before this offset need not stay on the disks. */
+    private long releasedOffset(Tiering tiering) {
+        Retention local = new Retention(Math.max(0, tiering.localMillis()), Math.max(0, tiering.localBytes()));
+        if (tiering.localMillis() == 0 || tiering.localBytes() == 0 || isShortOfRoom()) {
+            List<SegmentInfo> segments = replica.store().segments();
+            return Math.max(
+                    replica.base().floor(), segments.get(segments.size() - 1).baseOffset());
+        }
+        return local.lowWatermark(
+                Retention.withPacks(replica.base().manifest(), replica.store().segments(), replica.lowWatermark()),
+                replica.appliedIndex(),
+                0,
+                replica.context().time().earliestMillis());
+    }
+
+    private Optional<Move> raise(Manifest archived, long until) {
+        trouble = archived.isFull() ? Obstacle.TOO_MANY_PACKS : trouble;
+        List<Pack> released = archived.packsAfter(replica.keepFromOffset()).stream()
+                .takeWhile(pack -> pack.nextOffset() <= until)
+                .filter(pack -> pack.location().orElseThrow().lastIndex() > 0)
+                .toList();
+        if (released.isEmpty()) {
+            return Optional.empty();
+        }
+        Pack last = released.get(released.size() - 1);
+        BucketShelf folder = new BucketShelf(
+                node.archive.orElseThrow().setup().bucket(),
+                last.location().orElseThrow().folder(),
+                replica.name().groupId());
+        return Optional.of(new Move(
+                Lane.SNAPSHOT,
+                List.of(last),
+                (shelf, name) -> new ArchivedPrefix(shelf, folder, name, archived, last)));
+    }
+
+    private static Optional<Move> relocate(Manifest archived, List<Pack> packs) {
+        List<Pack> copies = archived.named(packs.stream().map(Pack::name).toList());
+        return copies.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        new Move(Lane.DISK, copies, (shelf, name) -> Step.of(manifest -> manifest.withPlaces(copies))));
+    }
+
+    /** It stops before appends would, because the records are safe where they are. */
+    private Optional<Move> download(List<Pack> held) {
+        List<Pack> packs = new ArrayList<>();
+        long bytes = 0;
+        for (int at = held.size() - 1; at >= 0 && bytes < node.limits.packBytes(); at--) {
+            if (!held.get(at).isLocal()) {
+                packs.add(held.get(at));
+                bytes += held.get(at).bytes();
+            }
+        }
+        DiskSpace space = replica.context().disk().space();
+        if (isShortOfRoom() || !space.hasRoomForStep(bytes + space.requiredBytes())) {
+            trouble = Obstacle.NO_ROOM;
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Move(Lane.BUCKET, List.of(), (shelf, name) -> new PackDownload(shelf, packs, node.limits)));
+    }
+}
