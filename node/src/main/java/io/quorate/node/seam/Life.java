@@ -21,6 +21,9 @@ public record Life(
 
     public static final int MAX_FORMER_DISKS = 256;
 
+    /** The disk id of a member that a restore has named. The first empty disk of that node is admitted in its place. */
+    public static final long AWAITED_DISK = 0x4157414954454421L;
+
     public Life {
         List<Long> distinct = formerDisks.stream().distinct().toList();
         formerDisks = distinct.subList(Math.max(0, distinct.size() - MAX_FORMER_DISKS), distinct.size());

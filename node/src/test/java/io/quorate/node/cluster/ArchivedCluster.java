@@ -22,12 +22,33 @@ final class ArchivedCluster {
     static final long INTERVAL_MILLIS = 2_000;
     static final long KEEP_MILLIS = 64_000;
 
-    final MemoryBucket bucket = new MemoryBucket("memory://first");
+    final MemoryBucket bucket;
     final VirtualCluster cluster;
 
     ArchivedCluster(int size) {
+        this(size, new MemoryBucket("memory://first"));
+        start();
+    }
+
+    private ArchivedCluster(int size, MemoryBucket bucket) {
+        this.bucket = bucket;
         cluster = new VirtualCluster(size, VirtualCluster.RAFT.quiescingAfter(20));
         cluster.all().forEach(node -> node.bucket = bucket);
+    }
+
+    /** Other machines with empty disks, the same bucket, and a clock that is a second ahead. They do not run yet. */
+    ArchivedCluster beside(int size, String clusterId) {
+        ArchivedCluster other = new ArchivedCluster(size, bucket);
+        other.cluster.pauseAll(cluster.nowMillis() + 1_000);
+        other.cluster.clusterId = clusterId;
+        for (VirtualNode node : other.cluster.all()) {
+            other.cluster.configure(node.id().value(), size, false);
+            node.reseed(other.cluster.nowMillis());
+        }
+        return other;
+    }
+
+    void start() {
         cluster.all().forEach(VirtualNode::start);
         cluster.awaitReady();
         awaitReceipt();

@@ -69,6 +69,9 @@ final class VirtualCluster {
     private final long maxTailBytes;
     private final Set<Serving> recovered = new HashSet<>();
 
+    /** Takes effect with {@link #configure}. */
+    String clusterId = "test";
+
     private record Serving(VirtualNode node, TopicPartition partition, long generation) {}
 
     VirtualCluster(int size) {
@@ -102,7 +105,7 @@ final class VirtualCluster {
 
     private NodeSettings settings(NodeId id, SortedMap<NodeId, String> all, boolean joins) {
         return new NodeSettings(
-                        "test",
+                        clusterId,
                         id,
                         all,
                         "client-" + id.value() + ":74",

@@ -185,7 +185,7 @@ final class VirtualNode {
 
     private final VirtualTime time;
     private final VirtualNetwork network;
-    private final Prng prng;
+    private Prng prng;
     private SimulatedDisk disk;
     private NodeProcess process;
     private NodeRuntime runtime;
@@ -207,6 +207,11 @@ final class VirtualNode {
     /** Takes effect at the next start. */
     void configure(NodeSettings other) {
         settings = other;
+    }
+
+    /** Makes it another machine than the node with the same id in another virtual cluster. */
+    void reseed(long salt) {
+        prng = new Prng(prng.nextLong() + salt);
     }
 
     SimulatedDisk disk() {

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.admission;
 
 import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.seam.Life;
 import io.quorate.node.seam.PeerMessage.Standing;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
@@ -147,6 +148,9 @@ public final class Admission implements Candidacy {
     @Override
     public String waitsFor() {
         for (Standing standing : objections.values()) {
+            if (standing.knownIncarnation() == Life.AWAITED_DISK) {
+                return "node " + self.value() + " waits for the restored cluster to admit it";
+            }
             if (standing.verdict() == Standing.Verdict.LOST) {
                 return "node " + self.value()
                         + " has lost its disk: the cluster has recorded a different disk for it; "

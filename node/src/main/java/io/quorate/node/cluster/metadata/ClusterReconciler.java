@@ -221,10 +221,10 @@ final class ClusterReconciler {
                         .with("node", node.value()));
     }
 
-    /** Admits the nodes that were added and now ask for admission. */
+    /** Admits the nodes that were added, or named by a restore, and now ask for admission. */
     private void admitAddedNodes() {
         for (NodeRecord record : registry.nodes().values()) {
-            if (record.state() == State.ADDED && whyTooOld(record.node()).isEmpty()) {
+            if (record.isAwaited() && whyTooOld(record.node()).isEmpty()) {
                 asking.apply(record.node())
                         .ifPresent(incarnation -> propose(new Change.AdmitNode(record.node(), incarnation)));
             }

@@ -23,6 +23,7 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -271,6 +272,26 @@ public final class MetadataStateMachine implements StateMachine {
         StoredArchive archived = archive;
         return () -> RegistryCodec.encode(
                 next, level, began, allNodes, allTopics, image, allAnswers, allSettings, drains, archived);
+    }
+
+    /**
+     * The state with which a restored cluster begins. It names no node, so nothing in it leads to the source's machines.
+     *
+     * @param restored the topics, with their new places
+     * @param newest has the users and their rights, so that revoked ones stay out
+     */
+    public Payload restoredAs(List<TopicState> restored, MetadataStateMachine newest, long atMillis) {
+        return RegistryCodec.encode(
+                nextGroupId,
+                newest.featureLevel(),
+                featureLevel.beganWithCompaction(),
+                List.of(),
+                restored,
+                newest.access.image(),
+                Map.of(),
+                settings,
+                Maintenance.NONE,
+                withoutFolder(archive.toBuilder().setUntilMs(atMillis).build()));
     }
 
     @Override

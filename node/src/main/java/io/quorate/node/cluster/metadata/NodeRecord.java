@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.node.seam.Life;
 import io.quorate.raft.log.NodeId;
 
 /**
@@ -40,6 +41,11 @@ public record NodeRecord(
     /** Whether the node belongs to the metadata group. */
     public boolean isMember() {
         return state == State.ACTIVE || state == State.LEAVING;
+    }
+
+    /** Whether the node is admitted as soon as it asks. */
+    boolean isAwaited() {
+        return state == State.ADDED || (state == State.ACTIVE && incarnation == Life.AWAITED_DISK);
     }
 
     NodeRecord with(State other) {

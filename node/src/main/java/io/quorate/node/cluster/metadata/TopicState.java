@@ -3,6 +3,7 @@ package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
@@ -241,6 +242,21 @@ public record TopicState(
                 .map(partition::restart)
                 .orElse(partition));
         return new TopicState(name, replicationFactor, settings, all, earlierPartitionCounts);
+    }
+
+    /** The topic as a restore onto these nodes needs it. It has fewer replicas if the nodes are too few. */
+    public TopicState placedAnew(Placement placement, int nodes, TopicSettings newSettings) {
+        int copies = isInternal()
+                ? MetadataLimits.groupsReplicationFactor(nodes)
+                : replicationFactor <= nodes ? replicationFactor : MetadataLimits.largestReplicationFactor(nodes);
+        List<PartitionState> all = new ArrayList<>(partitions);
+        all.replaceAll(old -> {
+            List<NodeId> to = placement
+                    .place(1, copies, settings.get(TopicSetting.LEADER_ZONE))
+                    .get(0);
+            return new PartitionState(old.groupId(), old.founders(), to, to, old.placement(), OptionalInt.empty());
+        });
+        return new TopicState(name, copies, newSettings, all, earlierPartitionCounts);
     }
 
     TopicState with(int partition, PartitionState changed) {

@@ -128,6 +128,9 @@ final class PlanExecution {
                 .setLife(plan.getLife())
                 .setPrevious(before.getLife().getId() == life.id() ? before.getPrevious() : before.getLife())
                 .setRestartedIn(life.generation());
+        if (plan.hasRestore()) {
+            next.setRestore(plan.getRestore());
+        }
         restarted.values().forEach(group -> next.addRestarted(group.toBuilder().clearTopic()));
         node.life().write(next.build());
         node.plan().delete();

@@ -14,6 +14,8 @@ import java.util.Optional;
 public final class PlanFile {
     private static final long MAGIC = 0x5152545245434F0AL;
 
+    static final String NAME = "RECOVERY";
+
     private final CheckedFile file;
     private final Path directory;
 
@@ -21,7 +23,7 @@ public final class PlanFile {
         this.directory = directory;
         file = new CheckedFile(
                 disk,
-                directory.resolve("RECOVERY"),
+                directory.resolve(NAME),
                 MAGIC,
                 Document.MAX_BYTES,
                 path -> new CorruptLogException(
@@ -30,15 +32,17 @@ public final class PlanFile {
                                 + " recover without this node"));
     }
 
-    /** @throws StorageException if a recovery has changed only a part of the directory */
+    /** @throws StorageException if a recovery or a restore has changed only a part of the directory */
     public void checkNoneUnfinished() {
-        if (read().isPresent()) {
+        read().ifPresent(plan -> {
             throw new StorageException(
                     directory,
-                    "a recovery was interrupted here; `quorate recover apply " + DirectoryAdvice.word(directory)
-                            + "` finishes it",
+                    plan.hasRestore()
+                            ? "a restore is not finished here; the same `quorate archive restore` finishes it"
+                            : "a recovery was interrupted here; `quorate recover apply "
+                                    + DirectoryAdvice.word(directory) + "` finishes it",
                     null);
-        }
+        });
     }
 
     Optional<RecoveryPlan> read() {

@@ -254,7 +254,7 @@ final class Planner {
         return survivors.peers().filter(peer -> peer.getNode().getNodeId() == node);
     }
 
-    private static int checked(int tenure, String owner) {
+    static int checked(int tenure, String owner) {
         if (tenure >= MemberId.MAX_TENURE) {
             throw new RecoveryRefusedException(
                     owner + " has had " + tenure + " moves or admissions, and " + MemberId.MAX_TENURE + " is the limit",

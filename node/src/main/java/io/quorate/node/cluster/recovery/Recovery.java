@@ -94,6 +94,9 @@ public final class Recovery {
     /** Returns false if nothing was left to do. */
     private static boolean apply(StoppedNode node, Optional<RecoveryPlan> given, long nowMillis) {
         Optional<RecoveryPlan> begun = node.plan().read();
+        if (begun.filter(RecoveryPlan::hasRestore).isPresent()) {
+            node.plan().checkNoneUnfinished();
+        }
         if (begun.isPresent()) {
             if (given.isPresent()
                     && given.get().getLife().getId() != begun.get().getLife().getId()) {

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.restore;
+
+import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.internal.v1.RestoreOrder;
+import io.quorate.logstore.Snapshot;
+import io.quorate.logstore.StorageException;
+import io.quorate.logstore.io.Disk;
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.NodeRecord;
+import io.quorate.node.cluster.metadata.Placement;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.cluster.recovery.RestoredDirectory;
+import io.quorate.node.cluster.zone.Zones;
+import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.bucket.Bucket;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.seam.Life;
+import io.quorate.raft.Membership;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.NodeId;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Restores a whole cluster to a time. One node gets all logs. The others start on empty disks, are admitted as they ask, and
+ * copy their replicas from it, as after a recovery.
+ *
+ * <p>It only reads the bucket. A request that cannot be met is a {@link RecoveryRefusedException}. A failure of the disk or the
+ * bucket is a {@link StorageException}, and the same request can then be repeated. Blocks.
+ */
+public final class ClusterRestore {
+
+    private final Disk disk;
+    private final Path directory;
+    private final RestorePoint.Workers workers;
+    private final RestorePoint point;
+
+    /** Those of the source, and of a cluster that has had the new id. */
+    private final List<Folder> lives;
+
+    /** The source's latest life. */
+    private final Folder latest;
+
+    private final MetadataStateMachine newest;
+    private final RestoreOrder order;
+    private final List<RestoredTopic> topics;
+
+    private ClusterRestore(
+            Disk disk,
+            Path directory,
+            RestorePoint point,
+            RestoreRequest request,
+            RestorePoint.Workers workers,
+            long nowMillis) {
+        this.disk = disk;
+        this.directory = directory;
+        this.point = point;
+        this.workers = workers;
+        Folder folder = point.folder();
+        String clusterId = request.clusterId().orElse(folder.clusterId());
+        lives = Folder.list(folder.bucket()).stream()
+                .filter(life -> List.of(folder.clusterId(), clusterId).contains(life.clusterId()))
+                .toList();
+        latest = lives.stream()
+                .filter(life -> life.clusterId().equals(folder.clusterId()))
+                .reduce(folder, (earlier, later) -> later);
+        newest = RegistryHistory.newest(latest);
+
+        Map<NodeId, String> zones = new TreeMap<>();
+        point.registry().nodes().values().stream()
+                .filter(NodeRecord::isMember)
+                .forEach(node -> zones.put(node.node(), node.zone()));
+        List<NodeId> nodes = request.nodes().isEmpty()
+                ? List.copyOf(zones.keySet())
+                : request.nodes().stream().map(NodeId::new).toList();
+        if (nodes.isEmpty()) {
+            throw new RecoveryRefusedException("the registry had no nodes yet at that time", "name them with --nodes");
+        }
+        // A node is likely to get its former zone again. If not, `cluster status` asks for a rebalancing.
+        zones.keySet().retainAll(nodes);
+        Placement placement = new Placement(nodes, new Zones(zones), List.of());
+        topics = point.registry().topics().values().stream()
+                .map(topic ->
+                        RestoredTopic.of(topic, point, placement, nodes.size(), request.liftsRetention(), nowMillis))
+                .toList();
+        order = RestoreOrder.newBuilder()
+                .setFolder(folder.id())
+                .setSourceClusterId(folder.clusterId())
+                .setAtMs(point.millis())
+                .setClusterId(clusterId)
+                .addAllNodeIds(nodes.stream().map(NodeId::value).toList())
+                .setRequest(request.typed(folder.bucket().url()))
+                .build();
+    }
+
+    /** The restore that this request has finished in the directory; empty if it has not. */
+    public static Optional<RestoreOrder> finished(Disk disk, Path directory, Bucket bucket, RestoreRequest request) {
+        return begun(disk, directory, bucket, request)
+                .filter(RestoredDirectory.Begun::isFinished)
+                .map(RestoredDirectory.Begun::order);
+    }
+
+    private static Optional<RestoredDirectory.Begun> begun(
+            Disk disk, Path directory, Bucket bucket, RestoreRequest request) {
+        Optional<RestoredDirectory.Begun> begun = RestoredDirectory.find(disk, directory);
+        begun.map(found -> found.order().getRequest())
+                .filter(earlier -> !earlier.equals(request.typed(bucket.url())))
+                .ifPresent(earlier -> {
+                    throw new RecoveryRefusedException(
+                            directory + " has the data of another restore: " + earlier,
+                            "repeat that one, or restore into an empty or new directory");
+                });
+        return begun;
+    }
+
+    /** Finds out what the restore will do, and changes nothing. A restore that was begun keeps its time. */
+    public static ClusterRestore plan(
+            Disk disk,
+            Path directory,
+            Bucket bucket,
+            RestoreRequest request,
+            RestorePoint.Workers workers,
+            long nowMillis) {
+        Optional<RestoreOrder> begun = begun(disk, directory, bucket, request).map(RestoredDirectory.Begun::order);
+        OptionalLong at = begun.map(order -> OptionalLong.of(order.getAtMs())).orElse(request.atMillis());
+        Folder folder = begun.flatMap(order -> Folder.read(bucket, order.getFolder()))
+                .orElseGet(() -> Folder.choose(bucket, request.source(), at));
+        return refusingDamage(
+                folder,
+                () -> new ClusterRestore(
+                        disk, directory, RestorePoint.find(folder, at, workers), request, workers, nowMillis));
+    }
+
+    private static <T> T refusingDamage(Folder folder, Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (BucketException | DamagedBaseException fault) {
+            ArchiveTrouble.Kind kind = BucketException.kindOf(fault);
+            if (kind != ArchiveTrouble.Kind.MISSING && kind != ArchiveTrouble.Kind.DAMAGED) {
+                throw fault;
+            }
+            throw new RecoveryRefusedException(
+                    "the archive cannot give that time back: " + fault.getMessage(),
+                    "it has receipts from " + Instant.ofEpochMilli(folder.fromMillis()) + " to "
+                            + Instant.ofEpochMilli(folder.untilMillis())
+                            + ", and `quorate archive verify` names the times that are whole; restore one of those into an"
+                            + " empty directory");
+        }
+    }
+
+    public RestoreOrder order() {
+        return order;
+    }
+
+    /** By name, with the internal ones. */
+    public List<RestoredTopic> topics() {
+        return topics;
+    }
+
+    public boolean isFork() {
+        return !order.getClusterId().equals(order.getSourceClusterId());
+    }
+
+    /** The time of the source's newest receipt. */
+    public long archivedUntilMillis() {
+        return latest.untilMillis();
+    }
+
+    /** From this time on, a source that still runs may delete the packs that the restored cluster reads in place. */
+    public long deadlineMillis() {
+        return point.millis() + point.folder().last().getKeepMs();
+    }
+
+    /**
+     * Writes the directory, unless the restore is {@link #finished}.
+     *
+     * @param random any number; it tells this restore from all others
+     * @param onCopied gets the size of each entry, on any of the workers' threads
+     */
+    public void run(long random, long nowMillis, LongConsumer onCopied) {
+        Prng prng = new Prng(random);
+        Life life = nextLife(prng.nextLong() | 1, nowMillis);
+        refusingDamage(point.folder(), () -> {
+            RestoredDirectory.write(
+                    disk,
+                    directory,
+                    order,
+                    prng.nextLong() | 1,
+                    life,
+                    into -> workers.forEach(List.copyOf(point.cuts()), cut -> write(into, cut, onCopied)));
+            return order;
+        });
+    }
+
+    private void write(RestoredDirectory into, GroupCut cut, LongConsumer onCopied) {
+        long groupId = cut.name().groupId();
+        try (GroupCopy copy = new GroupCopy(into, groupId)) {
+            if (groupId == GroupName.METADATA.groupId()) {
+                copy.beginAt(registryAt(cut));
+            } else {
+                copy.copy(cut, onCopied);
+            }
+        }
+        into.keep(
+                groupId,
+                point.registry()
+                        .partition(groupId)
+                        .map(TopicState.PartitionState::placement)
+                        .orElse(0));
+    }
+
+    /** The registry gets none of its old entries: a node that replayed them would dial the source's nodes. */
+    private Snapshot registryAt(GroupCut cut) {
+        NodeId voter = MemberId.of(new NodeId(order.getNodeIds(0)), RestoredDirectory.ADMISSION);
+        return new Snapshot(
+                new EntryId(point.folder().generation(), cut.lastIndex()),
+                0,
+                point.registry()
+                        .restoredAs(topics.stream().map(RestoredTopic::state).toList(), newest, point.millis()),
+                new Membership(List.of(voter)).encode());
+    }
+
+    /** Readers may know generations and group ids from any later time, also from a later life. */
+    private Life nextLife(long id, long nowMillis) {
+        List<ArchiveReceipt> lasts = lives.stream().map(Folder::last).toList();
+        long term = lasts.stream()
+                .flatMap(receipt -> receipt.getEndsList().stream())
+                .mapToLong(ArchivedEnd::getTerm)
+                .reduce(0, Math::max);
+        long groupId = lasts.stream().mapToLong(ArchiveReceipt::getNextGroupId).reduce(newest.nextGroupId(), Math::max);
+        // A fork supersedes nobody.
+        List<Long> formerDisks = Stream.of(point.registry(), newest)
+                .filter(registry -> !isFork())
+                .flatMap(registry -> registry.nodes().values().stream())
+                .map(NodeRecord::incarnation)
+                .toList();
+        return new Life(
+                id,
+                Math.max(nowMillis, latest.last().getWrittenMs()),
+                Breaks.after(term, nowMillis),
+                Breaks.after(groupId, nowMillis),
+                formerDisks,
+                false);
+    }
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.restore;
+
+import io.quorate.node.cluster.metadata.MetadataLimits;
+import io.quorate.node.replication.group.MemberId;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Collectors;
+
+/**
+ * What an operator asks of a {@link ClusterRestore}.
+ *
+ * @param source the id of the cluster in the archive; may be empty if that has only one
+ * @param at empty for the time of the last receipt
+ * @param nodes the ids of the new nodes; the first gets the directory. Empty for those of the source
+ * @param clusterId another id than the source's makes a fork
+ * @param liftsRetention whether topics lose a {@code retention.ms} that would delete restored records at once
+ */
+public record RestoreRequest(
+        Optional<String> source,
+        Optional<Time> at,
+        List<Integer> nodes,
+        Optional<String> clusterId,
+        boolean liftsRetention) {
+
+    /** @param typed identifies the time when the command is repeated, because "15m" moves on */
+    public record Time(long millis, String typed) {}
+
+    /** @throws IllegalArgumentException if the nodes are no valid list */
+    public RestoreRequest {
+        nodes = List.copyOf(nodes);
+        if (nodes.size() > MetadataLimits.MAX_NODES
+                || nodes.stream()
+                                .filter(id -> id >= 1 && id <= MemberId.MAX_NODE)
+                                .distinct()
+                                .count()
+                        < nodes.size()) {
+            throw new IllegalArgumentException("--nodes takes up to " + MetadataLimits.MAX_NODES
+                    + " different ids from 1 to " + MemberId.MAX_NODE + ", not " + nodes);
+        }
+    }
+
+    OptionalLong atMillis() {
+        return at.map(time -> OptionalLong.of(time.millis())).orElse(OptionalLong.empty());
+    }
+
+    String typed(String url) {
+        return url
+                + source.map(id -> " --source " + id).orElse("")
+                + at.map(time -> " --at '" + time.typed() + "'").orElse("")
+                + (nodes.isEmpty()
+                        ? ""
+                        : nodes.stream().map(String::valueOf).collect(Collectors.joining(",", " --nodes ", "")))
+                + clusterId.map(id -> " --cluster-id " + id).orElse("")
+                + (liftsRetention ? " --lift-retention" : "");
+    }
+}

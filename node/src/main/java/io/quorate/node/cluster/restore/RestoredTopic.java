@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.restore;
+
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.cluster.metadata.Placement;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.raft.log.EntryType;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * What a {@link ClusterRestore} gives one topic.
+ *
+ * @param state with its places on the new nodes
+ * @param formerReplicas its replication factor in the source
+ * @param records also those that are aborted, or trimmed since the last manifest
+ * @param copiedBytes the entries that go into the directory
+ * @param packBytes the packs that stay in the bucket at first
+ * @param isPastRetention whether the source's {@code retention.ms} would delete some of the records at once
+ */
+public record RestoredTopic(
+        TopicState state, int formerReplicas, long records, long copiedBytes, long packBytes, boolean isPastRetention) {
+
+    static RestoredTopic of(
+            TopicState topic, RestorePoint point, Placement placement, int nodes, boolean lifts, long nowMillis) {
+        List<GroupCut> cuts = topic.partitions().stream()
+                .map(partition -> point.cut(partition.groupId()))
+                .toList();
+        cuts.forEach(RestoredTopic::checkPacksExist);
+        long retention = topic.settings().isOnlyCompact() ? 0 : topic.settings().get(TopicSetting.RETENTION_MS);
+        boolean isPast = retention > 0 && cuts.stream().anyMatch(cut -> beginsBefore(cut, nowMillis - retention));
+        return new RestoredTopic(
+                topic.placedAnew(
+                        placement,
+                        nodes,
+                        isPast && lifts ? topic.settings().with(TopicSetting.RETENTION_MS, 0L) : topic.settings()),
+                topic.replicationFactor(),
+                cuts.stream().mapToLong(RestoredTopic::recordsOf).sum(),
+                cuts.stream().mapToLong(RestoredTopic::tailBytesOf).sum(),
+                cuts.stream().mapToLong(cut -> cut.manifest().base().bytes()).sum(),
+                isPast);
+    }
+
+    /** The restore does not read them. */
+    private static void checkPacksExist(GroupCut cut) {
+        Map<String, Long> sizes = new TreeMap<>();
+        cut.log().items().forEach(item -> sizes.put(item.name(), item.bytes()));
+        for (Pack pack : cut.manifest().base().packs()) {
+            Location at = pack.location().orElseThrow();
+            if (sizes.getOrDefault(at.name(Pack.SUFFIX), 0L) != pack.bytes()) {
+                throw new BucketException(
+                        ArchiveTrouble.Kind.MISSING, cut.log().shelf().keyOfPack(at), "is missing or cut off", null);
+            }
+        }
+    }
+
+    private static long recordsOf(GroupCut cut) {
+        Manifest base = cut.manifest().base();
+        return base.packs().stream().mapToLong(Pack::records).sum() + cut.nextOffset() - base.floor();
+    }
+
+    /** An estimate: of a pack that is needed in part, each entry counts alike. */
+    private static long tailBytesOf(GroupCut cut) {
+        long reached = cut.manifest().snapshotIndex();
+        double bytes = 0;
+        for (ArchivedLog.Item pack : cut.log().packsByFirstIndex(reached)) {
+            Location at = pack.at();
+            long needed = Math.max(0, Math.min(at.lastIndex(), cut.lastIndex()) - reached);
+            bytes += (double) pack.bytes() * needed / (at.lastIndex() - at.firstIndex() + 1);
+            reached += needed;
+        }
+        return (long) bytes;
+    }
+
+    private static boolean beginsBefore(GroupCut cut, long millis) {
+        List<Pack> packs = cut.manifest().base().packs();
+        if (!packs.isEmpty()) {
+            return packs.get(0).minAppendMillis() < millis;
+        }
+        AtomicBoolean isBefore = new AtomicBoolean();
+        cut.log().read(cut.manifest().snapshotIndex() + 1, cut.lastIndex(), entry -> {
+            isBefore.set(entry.type() == EntryType.RECORDS && entry.timestampMillis() < millis);
+            return entry.type() != EntryType.RECORDS;
+        });
+        return isBefore.get();
+    }
+}
