@@ -3,6 +3,7 @@ package io.quorate.node.replication.base;
 
 import io.quorate.raft.log.Payload;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 
 /** Copies a file of a base in pieces. Both ends verify each piece, so damage does not spread. One thread at a time. */
 public final class FileCopy implements AutoCloseable {
@@ -35,6 +36,19 @@ public final class FileCopy implements AutoCloseable {
 
     private static int pieceLength(BaseFile file, long position, int maxBytes) {
         return (int) Math.min(file.bytes() - position, Math.max(Blocks.BYTES, maxBytes - maxBytes % Blocks.BYTES));
+    }
+
+    /**
+     * Reads whole blocks of a file that may lie under another name.
+     *
+     * @throws DamagedBaseException if one is damaged
+     */
+    public static void verify(String name, Path path, Shelf.Download download, long position, int length) {
+        new BlockReader(name, path, download)
+                .content(
+                        position / Blocks.BYTES * Blocks.CONTENT_BYTES,
+                        (length + Blocks.BYTES - 1) / Blocks.BYTES * Blocks.CONTENT_BYTES,
+                        0);
     }
 
     public static boolean isPieceStart(BaseFile file, long position) {

@@ -58,7 +58,7 @@ public record Pack(
     /** In the last 8 bytes of a key, the position is above this many bits of the record's number. */
     static final int NUMBER_BITS = 24;
 
-    static String nameOf(StepName step, int part) {
+    public static String nameOf(StepName step, int part) {
         return step + "-" + part + SUFFIX;
     }
 

@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.restore;
+
+import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.cluster.archive.Receipt;
+import io.quorate.node.replication.archive.ArchiveManifest;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.FileCopy;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.Shelf;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.BucketShelf;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Reads every byte that a restore from one folder could need, and names each object that is missing or damaged. The cluster may
+ * go on writing and deleting meanwhile. Any other failure of the bucket is thrown.
+ */
+public final class Verification {
+
+    /** Hears of the work, on the threads of the workers. */
+    public interface Listener {
+        void onRead(long bytes);
+
+        void onFault(StorageException fault);
+
+        /** The group's entries before this time were deleted before they were archived. */
+        void onGap(long groupId, long untilMillis);
+    }
+
+    private static final int PIECE_BYTES = 4 << 20;
+
+    private final Folder folder;
+    private final Listener listener;
+
+    private Verification(Folder folder, Listener listener) {
+        this.folder = folder;
+        this.listener = listener;
+    }
+
+    public static void run(Folder folder, RestorePoint.Workers workers, Listener listener) {
+        Verification verification = new Verification(folder, listener);
+        BucketShelf receipts = Receipt.shelfOf(folder.bucket(), folder.id());
+        // By group id: the end in the last receipt that has the group.
+        Map<Long, ArchivedEnd> ends = Collections.synchronizedMap(new TreeMap<>());
+        workers.forEach(
+                folder.receipts(),
+                receipt -> verification.check(receipts, receipt.name(), () -> {
+                    ArchiveReceipt content = receipt.get(receipts);
+                    listener.onRead(content.getSerializedSize());
+                    if (receipt.untilMillis() >= folder.untilMillis() - content.getKeepMs()) {
+                        content.getEndsList()
+                                .forEach(end -> ends.merge(
+                                        end.getGroupId(), end, (one, other) -> isLater(one, other) ? one : other));
+                    }
+                }));
+        folder.bucket().list(BucketShelf.nameOf(folder.id()), "").stream()
+                .filter(entry -> entry.name().matches("[0-9]{1,18}/"))
+                .map(entry -> Long.valueOf(entry.name().replace("/", "")))
+                .forEach(groupId -> ends.putIfAbsent(
+                        groupId, ArchivedEnd.newBuilder().setGroupId(groupId).build()));
+        workers.forEach(List.copyOf(ends.values()), verification::checkGroup);
+    }
+
+    private static boolean isLater(ArchivedEnd one, ArchivedEnd other) {
+        return one.getTerm() != other.getTerm() ? one.getTerm() > other.getTerm() : one.getIndex() > other.getIndex();
+    }
+
+    private void checkGroup(ArchivedEnd end) {
+        ArchivedLog all = folder.logOf(end.getGroupId());
+        ArchivedLog log = end.getIndex() > 0 ? all.inHistoryOf(end.getTerm()) : all.inLastHistory();
+        BucketShelf shelf = log.shelf();
+        Set<String> seen = new TreeSet<>();
+        long reach = log.reachFrom(0);
+        for (ArchivedLog.Item item :
+                log.items().stream().filter(ArchivedLog.Item::isManifest).toList()) {
+            long reachBefore = reach;
+            check(shelf, item.name(), () -> {
+                ArchiveManifest manifest = ArchiveManifest.get(shelf, item.name());
+                listener.onRead(item.bytes());
+                checkNamed(shelf, manifest, seen);
+                // Nothing need lead up to a manifest that has expired.
+                if (manifest.snapshotIndex() > reachBefore
+                        && manifest.madeMillis()
+                                > Math.max(
+                                        folder.fromMillis(),
+                                        folder.untilMillis() - folder.last().getKeepMs())) {
+                    if (manifest.wholeSinceMillis() == manifest.madeMillis()) {
+                        listener.onGap(end.getGroupId(), manifest.madeMillis());
+                    } else {
+                        lacks(shelf, reachBefore);
+                    }
+                }
+            });
+            reach = Math.max(reach, log.reachFrom(item.at().firstIndex()));
+        }
+        if (reach < end.getIndex()) {
+            lacks(shelf, reach);
+        }
+        for (ArchivedLog.Item pack : log.packsByFirstIndex(0)) {
+            if (seen.add(pack.name())) {
+                check(
+                        shelf,
+                        pack.name(),
+                        () -> readPack(shelf, pack.at(), pack.at().step(), 0, pack.bytes()));
+            }
+        }
+    }
+
+    private void checkNamed(BucketShelf shelf, ArchiveManifest manifest, Set<String> seen) {
+        List<Location> snapshots = new ArrayList<>(manifest.snapshot().stream().toList());
+        for (Pack pack : manifest.base().packs()) {
+            Location at = pack.location().orElseThrow();
+            if (seen.add(at.name(Pack.SUFFIX))) {
+                check(shelf, manifest.name(), () -> readPack(shelf, at, pack.step(), pack.part(), pack.bytes()));
+            }
+            if (at.lastIndex() > 0) {
+                snapshots.add(at);
+            }
+        }
+        for (Location at : snapshots) {
+            if (seen.add(at.name(Manifest.SNAPSHOT_SUFFIX))) {
+                check(
+                        shelf,
+                        manifest.name(),
+                        () -> listener.onRead(
+                                ArchiveManifest.getSnapshot(shelf, at).state().size()));
+            }
+        }
+    }
+
+    private void readPack(BucketShelf shelf, Location at, StepName step, int part, long bytes) {
+        try (Shelf.Download download = shelf.open(at, bytes)) {
+            for (long position = 0; position < bytes; position += PIECE_BYTES) {
+                int length = (int) Math.min(PIECE_BYTES, bytes - position);
+                FileCopy.verify(
+                        Pack.nameOf(step, part), shelf.pathOf(at.name(Pack.SUFFIX)), download, position, length);
+                listener.onRead(length);
+            }
+        }
+    }
+
+    private void lacks(BucketShelf shelf, long reach) {
+        listener.onFault(new BucketException(
+                ArchiveTrouble.Kind.MISSING, shelf.keyOf(""), "has no pack with index " + (reach + 1), null));
+    }
+
+    /** @param reason the object that makes this check necessary. It may have expired since it was listed */
+    private void check(BucketShelf shelf, String reason, Runnable check) {
+        try {
+            check.run();
+        } catch (StorageException fault) {
+            ArchiveTrouble.Kind kind = BucketException.kindOf(fault);
+            if (kind != ArchiveTrouble.Kind.MISSING && kind != ArchiveTrouble.Kind.DAMAGED) {
+                throw fault;
+            }
+            if (kind == ArchiveTrouble.Kind.DAMAGED || shelf.list().contains(reason)) {
+                listener.onFault(fault);
+            }
+        }
+    }
+}

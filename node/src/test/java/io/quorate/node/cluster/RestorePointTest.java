@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.internal.v1.TransactionOutcome;
+import io.quorate.internal.v1.TransactionalId;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.OpenTransaction;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.cluster.coordinator.state.Group;
+import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.cluster.restore.Folder;
+import io.quorate.node.cluster.restore.GroupCut;
+import io.quorate.node.cluster.restore.RestorePoint;
+import io.quorate.node.cluster.restore.Verification;
+import io.quorate.node.cluster.transaction.TransactionReplay;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.partition.PartitionReplay;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("The archive, cut at a time,")
+class RestorePointTest {
+
+    private static final int TRANSACTIONS = 12;
+
+    private final ArchivedCluster archived = new ArchivedCluster(3);
+    private final VirtualCluster cluster = archived.cluster;
+    private final TopicPartition input = cluster.topic("input");
+    private final TopicPartition left = cluster.topic("left");
+    private final TopicPartition right = cluster.topic("right");
+
+    private Folder folder() {
+        return Folder.choose(archived.bucket, Optional.empty(), OptionalLong.empty());
+    }
+
+    private RestorePoint at(Folder folder, long millis) {
+        return RestorePoint.find(folder, OptionalLong.of(millis), RestorePoint.Workers.ONE);
+    }
+
+    private static Stream<GroupCut> cutsOf(RestorePoint point, String topic) {
+        return point.cuts().stream().filter(cut -> cut.name().topic().equals(topic));
+    }
+
+    /** The transactions that a restored coordinator would commit in their participants. */
+    private static Set<Long> stillCommitting(RestorePoint point) {
+        Set<Long> producersAndNumbers = new TreeSet<>();
+        cutsOf(point, TransactionApi.TOPIC).forEach(cut -> {
+            TransactionReplay replay = new TransactionReplay();
+            cut.forEachEntry(replay::apply);
+            replay.all().stream()
+                    .map(TransactionalId::getLast)
+                    .filter(last -> last.getParticipantsCount() > 0
+                            && last.getOutcome() == TransactionOutcome.TRANSACTION_OUTCOME_COMMITTED)
+                    .forEach(last -> producersAndNumbers.add(last.getProducer().getId() + last.getNumber()));
+        });
+        return producersAndNumbers;
+    }
+
+    private static boolean commits(RestorePoint point, OpenTransaction open) {
+        boolean commits = stillCommitting(point).contains(open.producer().id() + open.number());
+        assertEquals(commits, point.commits(open));
+        return commits;
+    }
+
+    /** The offset up to which a committed reader of the restored partition gets records. No transaction here aborts. */
+    private static long committedEnd(RestorePoint point, TopicPartition partition) {
+        GroupCut cut = cutsOf(point, partition.topic()).findFirst().orElseThrow();
+        PartitionReplay replay = new PartitionReplay(cut.name());
+        cut.forEachEntry(replay::apply);
+        return replay.transactions().open().stream()
+                .filter(open -> !commits(point, open))
+                .mapToLong(OpenTransaction::firstOffset)
+                .min()
+                .orElse(cut.nextOffset());
+    }
+
+    private static long committedOffset(RestorePoint point) {
+        LongStream.Builder offsets = LongStream.builder().add(0);
+        cutsOf(point, GroupApi.TOPIC).forEach(cut -> {
+            GroupStateMachine machine = new GroupStateMachine((entry, results) -> {});
+            cut.forEachEntry(machine::apply);
+            for (Group group : machine.groups()) {
+                group.offsets().values().forEach(stored -> offsets.add(stored.offset()));
+                group.staged().values().stream()
+                        .flatMap(List::stream)
+                        .filter(staged -> commits(point, staged.transaction()))
+                        .forEach(staged -> offsets.add(staged.offset().offset()));
+            }
+        });
+        return offsets.build().max().orElseThrow();
+    }
+
+    @ParameterizedTest(name = "node {0} is behind, node {1} is ahead")
+    @CsvSource({"1, 2", "2, 3", "3, 1", "2, 1"})
+    @DisplayName("has each transaction wholly or not at all, and the input of each output, although the clocks differ:")
+    void wholeTransactions(int behind, int ahead) {
+        cluster.node(behind).setClockAhead(-90);
+        cluster.node(ahead).setClockAhead(90);
+        VirtualGroup group = new VirtualGroup(cluster, "copiers");
+        group.awaitPreferredCoordinator();
+        TransactionalWriter feeder = new TransactionalWriter(cluster, "feeder");
+        TransactionalWriter copier = new TransactionalWriter(cluster, "copier");
+        cluster.awaitLastingLeaders();
+        cluster.run(3_000);
+        long fromMillis = cluster.currentTimeMillis() - 100;
+        for (int i = 1; i <= TRANSACTIONS; i++) {
+            feeder.write(input, "k=" + i);
+            feeder.commit();
+            copier.write(left, "k=" + i);
+            copier.write(right, "k=" + i);
+            group.stage(copier, input, i).value();
+            copier.commit();
+            cluster.run(i % 3 * 150);
+        }
+        long toMillis = cluster.currentTimeMillis() + 100;
+        cluster.run(100);
+        archived.awaitReceipt();
+
+        Folder folder = folder();
+        Set<Long> counts = new TreeSet<>();
+        for (long millis = fromMillis; millis <= toMillis; millis += 7) {
+            RestorePoint point = at(folder, millis);
+            long copied = committedEnd(point, left);
+            assertEquals(copied, committedEnd(point, right));
+            assertEquals(copied, committedOffset(point));
+            assertTrue(committedEnd(point, input) >= copied);
+            counts.add(copied);
+        }
+        assertTrue(counts.containsAll(List.of(0L, (long) TRANSACTIONS)) && counts.size() > 4, counts::toString);
+    }
+
+    private long writeSpaced(int records) {
+        for (int i = 0; i < records; i++) {
+            assertNull(cluster.append(left, KeyedTopic.batch(1, 0, 0, "k=" + "x".repeat(9_000))).refusal);
+        }
+        cluster.run(100);
+        long millis = cluster.currentTimeMillis();
+        cluster.run(100);
+        return millis;
+    }
+
+    @Test
+    @DisplayName("has exactly the records that were appended by then, also within a full pack")
+    void exact() {
+        List<Long> times = Stream.generate(() -> writeSpaced(7)).limit(12).toList();
+        archived.awaitReceipt();
+
+        for (int i = 0; i < times.size(); i++) {
+            assertEquals(
+                    7L * (i + 1),
+                    cutsOf(at(folder(), times.get(i)), "left")
+                            .findFirst()
+                            .orElseThrow()
+                            .nextOffset());
+        }
+    }
+
+    @Test
+    @DisplayName("is refused with the times that it has, if no receipt covers that time")
+    void outside() {
+        RecoveryRefusedException refused =
+                assertThrows(RecoveryRefusedException.class, () -> at(folder(), cluster.currentTimeMillis()));
+
+        assertTrue(
+                refused.cure()
+                        .endsWith(" to " + Instant.ofEpochMilli(archived.state().getUntilMs())),
+                refused::cure);
+    }
+
+    private List<String> faults() {
+        List<String> faults = new ArrayList<>();
+        Verification.run(folder(), RestorePoint.Workers.ONE, new Verification.Listener() {
+            @Override
+            public void onRead(long bytes) {}
+
+            @Override
+            public void onFault(StorageException fault) {
+                faults.add(fault.getMessage());
+            }
+
+            @Override
+            public void onGap(long groupId, long untilMillis) {
+                faults.add("a gap in " + groupId);
+            }
+        });
+        return faults;
+    }
+
+    /** The records of each time, read as a restore would; empty if that is refused. */
+    private Optional<List<Long>> restored(List<Long> times) {
+        try {
+            Folder folder = folder();
+            return Optional.of(times.stream()
+                    .map(millis -> {
+                        GroupCut cut =
+                                cutsOf(at(folder, millis), "left").findFirst().orElseThrow();
+                        cut.snapshot();
+                        long[] records = {0};
+                        Base base = new Base(cut.log().shelf(), cut.manifest().base());
+                        base.manifest()
+                                .packs()
+                                .forEach(pack -> records[0] +=
+                                        base.read(pack.baseOffset(), 1 << 20).size());
+                        cut.forEachEntry(entry -> records[0] += entry.recordCount());
+                        return records[0];
+                    })
+                    .toList());
+        } catch (StorageException | RecoveryRefusedException refused) {
+            return Optional.empty();
+        }
+    }
+
+    @ParameterizedTest(name = "damaged: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName(
+            "is right or refused, whichever object is missing or damaged, and the verification then names a fault:")
+    void anyObjectLost(boolean damages) {
+        List<Long> times = new ArrayList<>();
+        for (int records : List.of(3, 40, 30, 2)) {
+            times.add(writeSpaced(records));
+            archived.awaitReceipt();
+        }
+        Optional<List<Long>> right = Optional.of(List.of(3L, 43L, 73L, 75L));
+        assertEquals(right, restored(times));
+        assertEquals(List.of(), faults());
+
+        int refusals = 0;
+        for (String key : archived.bucket.objects.keySet().stream()
+                .filter(key -> !key.contains(BucketShelf.RECEIPTS))
+                .toList()) {
+            byte[] object = archived.bucket.objects.remove(key);
+            if (damages) {
+                byte[] damaged = object.clone();
+                damaged[20] ^= 1;
+                archived.bucket.objects.put(key, damaged);
+            }
+            Optional<List<Long>> found = restored(times);
+            assertTrue(found.equals(right) || (found.isEmpty() && !faults().isEmpty()), () -> key + ": " + found);
+            refusals += found.isEmpty() ? 1 : 0;
+            archived.bucket.objects.put(key, object);
+        }
+        assertTrue(refusals > 5);
+    }
+}
