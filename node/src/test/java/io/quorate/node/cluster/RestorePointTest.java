@@ -125,8 +125,12 @@ class RestorePointTest {
         cluster.run(3_000);
         long fromMillis = cluster.currentTimeMillis() - 100;
         for (int i = 1; i <= TRANSACTIONS; i++) {
-            feeder.write(input, "k=" + i);
-            feeder.commit();
+            if (i % 2 == 0) {
+                assertNull(cluster.append(input, KeyedTopic.batch(1, 0, 0, "k=" + i)).refusal);
+            } else {
+                feeder.write(input, "k=" + i);
+                feeder.commit();
+            }
             copier.write(left, "k=" + i);
             copier.write(right, "k=" + i);
             group.stage(copier, input, i).value();
