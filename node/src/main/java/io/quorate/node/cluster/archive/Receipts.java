@@ -249,7 +249,7 @@ final class Receipts {
                 ArchiveTrouble.Kind.TWIN,
                 shelf().keyOf(""),
                 "has a receipt that this cluster did not write, so its disks are clones or an older state of another cluster's; if this"
-                        + " cluster is to go on with an archive of its own, stop all its nodes and run `quorate node adopt` on each directory",
+                        + " cluster is to go on, stop all its nodes and run `quorate node adopt` on each directory, which gives up the newer records of the other",
                 null));
     }
 
