@@ -89,6 +89,7 @@ public final class QuorateException extends RuntimeException {
         TRANSACTION_PENDING,
         INVALID_TRANSACTION_STATE,
         OLD_CONNECTION,
+        ARCHIVE_UNAVAILABLE,
         /** A reason that this client does not know, from a newer cluster. {@link #reason()} names it. */
         OTHER;
 

@@ -246,7 +246,11 @@ final class AdmittedNode {
                 feature -> registry().features().isOn(feature),
                 observer,
                 () -> metadata().replica(),
-                archiveSetup.map(setup -> new ArchiveAccess(setup, this::findArchivedIndex)));
+                archiveSetup.map(setup -> new ArchiveAccess(
+                        setup,
+                        this::findArchivedIndex,
+                        loop.clock(),
+                        hostSettings().maxBatchBytes())));
         ReplicaContext context = host.context();
         ticked = context.turns().ticked();
         disk = context.disk();

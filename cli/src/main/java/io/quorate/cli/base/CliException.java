@@ -166,6 +166,8 @@ public final class CliException extends RuntimeException {
             case "OVERLOADED" -> "try again, or slower";
             case "DISK_FULL" ->
                 "quorate cluster status shows which disks are full or have no free inode; appends resume when there is room";
+            case "ARCHIVE_UNAVAILABLE" ->
+                "quorate cluster status shows the state of the archive; newer records can be read";
             case "INTERNAL" -> "the server's log has the details";
             default -> "";
         };

@@ -73,6 +73,7 @@ public final class ExitCode {
                     "REBALANCING",
                     "TRANSACTION_PENDING",
                     "OLD_CONNECTION",
+                    "ARCHIVE_UNAVAILABLE",
                     "DEADLINE_EXCEEDED" -> UNAVAILABLE;
             default -> FAILED;
         };

@@ -64,6 +64,7 @@ class ExitCodeTest {
                 Map.entry("REBALANCING", 6),
                 Map.entry("TRANSACTION_PENDING", 6),
                 Map.entry("OLD_CONNECTION", 6),
+                Map.entry("ARCHIVE_UNAVAILABLE", 6),
                 Map.entry("DEADLINE_EXCEEDED", 6),
                 Map.entry("QUOTA_EXCEEDED", 6),
                 Map.entry("UNAUTHENTICATED", 7),

@@ -68,8 +68,15 @@ final class FetchedPartition {
         }
     }
 
-    /** @param leader the node to ask instead, if there is one and the client may read the topic */
-    record Failure(Errors error, Optional<Brokers.Leader> leader) {}
+    /**
+     * @param leader the node to ask instead, if there is one and the client may read the topic
+     * @param isUrgent false if the client can only ask again. Some do that without a pause
+     */
+    record Failure(Errors error, Optional<Brokers.Leader> leader, boolean isUrgent) {
+        Failure(Errors error, Optional<Brokers.Leader> leader) {
+            this(error, leader, true);
+        }
+    }
 
     final Key key;
 
@@ -183,12 +190,17 @@ final class FetchedPartition {
         Optional<Brokers.Leader> leader = refusal.reason() == Reason.NOT_LEADER
                 ? fetcher.context.brokers().leaderOf(topic, key.partition())
                 : Optional.empty();
-        fail(isGone && key.hasId() ? Errors.UNKNOWN_TOPIC_ID : error, leader);
+        boolean isUrgent = refusal.reason() != Reason.ARCHIVE_UNAVAILABLE;
+        fail(new Failure(isGone && key.hasId() ? Errors.UNKNOWN_TOPIC_ID : error, leader, isUrgent));
     }
 
     private void fail(Errors error, Optional<Brokers.Leader> leader) {
+        fail(new Failure(error, leader));
+    }
+
+    private void fail(Failure why) {
         close();
-        failure = new Failure(error, leader);
+        failure = why;
         marks = null;
         fetcher.onChange();
     }
@@ -432,7 +444,7 @@ final class FetchedPartition {
         }
 
         boolean isDelayed() {
-            return memory.isWaiting() || (opened != null && opened.waitsForQuota());
+            return memory.isWaiting() || (opened != null && (opened.waitsForQuota() || opened.waitsForArchive()));
         }
 
         @Override

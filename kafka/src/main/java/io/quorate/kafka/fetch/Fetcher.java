@@ -187,7 +187,12 @@ final class Fetcher {
             }
             filling |= partition.isOpen() && !partition.hasBegun() && !partition.isHeld();
             held |= partition.isHeld();
-            urgent |= partition.failure().isPresent() || partition.nearReplica().isPresent() || partition.needsFiller();
+            urgent |= partition
+                            .failure()
+                            .filter(FetchedPartition.Failure::isUrgent)
+                            .isPresent()
+                    || partition.nearReplica().isPresent()
+                    || partition.needsFiller();
         }
         if (request != null && (wait == Wait.OVER || (!filling && (urgent || isDue(request.body(), held))))) {
             answer(request);

@@ -11,8 +11,14 @@ public final class ErrorCodes {
     /** For a request about a topic or one of its partitions. */
     public static Errors ofTopic(Refusal refusal) {
         return switch (refusal.reason()) {
-            case NOT_LEADER, NO_LEADER, LEADERSHIP_LOST, NO_QUORUM, SHUTTING_DOWN, REPLICA_FAILED, CORRUPT_REPLICA ->
-                Errors.NOT_LEADER_OR_FOLLOWER;
+            case NOT_LEADER,
+                    NO_LEADER,
+                    LEADERSHIP_LOST,
+                    NO_QUORUM,
+                    SHUTTING_DOWN,
+                    REPLICA_FAILED,
+                    CORRUPT_REPLICA,
+                    ARCHIVE_UNAVAILABLE -> Errors.NOT_LEADER_OR_FOLLOWER;
             case FENCED, HISTORY_CHANGED -> Errors.FENCED_LEADER_EPOCH;
             case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
             case OUT_OF_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;

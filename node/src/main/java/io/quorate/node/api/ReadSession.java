@@ -17,6 +17,11 @@ public interface ReadSession {
         return OptionalLong.empty();
     }
 
+    /** Whether the next records must come from the bucket, which may take long. */
+    default boolean waitsForArchive() {
+        return false;
+    }
+
     /** Ends the read. The sink is not called again. */
     void cancel();
 }

@@ -64,7 +64,8 @@ public record Refusal(Reason reason, String message, Map<String, String> metadat
         TRANSACTION_ABORTED,
         TRANSACTION_PENDING,
         INVALID_TRANSACTION_STATE,
-        OLD_CONNECTION
+        OLD_CONNECTION,
+        ARCHIVE_UNAVAILABLE
     }
 
     public Refusal {

@@ -71,6 +71,7 @@ public record Failure(
             "CORRUPT_REPLICA",
             "TRANSACTION_PENDING",
             "OLD_CONNECTION",
+            "ARCHIVE_UNAVAILABLE",
             "INTERNAL");
 
     /** The server refuses with these reasons before it does anything. */
@@ -119,6 +120,7 @@ public record Failure(
             "TRANSACTION_PENDING",
             "INVALID_TRANSACTION_STATE",
             "OLD_CONNECTION",
+            "ARCHIVE_UNAVAILABLE",
             "FORBIDDEN");
 
     public static Failure local(String reason, String message) {

@@ -82,6 +82,9 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
 
     private boolean served;
 
+    /** Empty unless the archive has failed since the read last moved. */
+    private OptionalLong archiveFailsSinceNanos = OptionalLong.empty();
+
     /** The end of the log for this reader, as far as a node has named it. */
     private long endOffset;
 
@@ -286,6 +289,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         }
         boolean hasMoved = end > nextOffset;
         nextOffset = end;
+        archiveFailsSinceNanos = hasMoved ? OptionalLong.empty() : archiveFailsSinceNanos;
         if (response.hasHoleGeneration()) {
             lastGeneration = response.getHoleGeneration();
         } else if (!batches.isEmpty()) {
@@ -356,10 +360,25 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
                 served = false;
                 lastSignNanos = cluster.loop().nanoTime();
             }
+            if (failure.is("ARCHIVE_UNAVAILABLE")) {
+                onArchiveFailed(failure);
+            }
             route.start();
         } else {
             end(new Item.Trouble(withPartition(failure.toException(what(), Outcome.NOT_APPLIED))));
         }
+    }
+
+    /** The node answers each attempt, so {@link #checkForTrouble} may find nothing wrong. The read goes on nevertheless. */
+    private void onArchiveFailed(Failure failure) {
+        long now = cluster.loop().nanoTime();
+        if (archiveFailsSinceNanos.isEmpty()) {
+            archiveFailsSinceNanos = OptionalLong.of(now);
+        } else if (now - archiveFailsSinceNanos.getAsLong() >= timeoutNanos() && queue.isEmpty()) {
+            archiveFailsSinceNanos = OptionalLong.of(now);
+            put(new Item.Trouble(failure.toException(what(), Outcome.NOT_APPLIED)));
+        }
+        lastSignNanos = now;
     }
 
     /** A reader of many partitions must know in which one to go back. */

@@ -52,7 +52,7 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
     private long retryAtNanos;
     private int answersWithoutPartition;
     private boolean seeking;
-    private Optional<Future<?>> quotaWait = Optional.empty();
+    private Optional<Future<?>> pause = Optional.empty();
     private Optional<Failure> lastRefusal = Optional.empty();
 
     PartitionRoute(Cluster cluster, String topic, int partition, Owner owner) {
@@ -98,18 +98,21 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
         if (!seeking) {
             seeking = true;
             answersWithoutPartition = 0;
-            if (waitsForQuota()) {
-                // A search meanwhile would use up the requests that the quota allows next.
-                quotaWait = Optional.of(tasks().schedule(retryAtNanos - loop.nanoTime(), this::seek));
+            if (mustPause()) {
+                // A search meanwhile would use up the requests that the quota allows next. And all nodes share the
+                // archive.
+                pause = Optional.of(tasks().schedule(retryAtNanos - loop.nanoTime(), this::seek));
             } else {
                 seek();
             }
         }
     }
 
-    private boolean waitsForQuota() {
+    private boolean mustPause() {
         return !mayRepeat()
-                && lastRefusal.filter(refusal -> refusal.is("QUOTA_EXCEEDED")).isPresent();
+                && lastRefusal
+                        .filter(refusal -> refusal.is("QUOTA_EXCEEDED") || refusal.is("ARCHIVE_UNAVAILABLE"))
+                        .isPresent();
     }
 
     private void seek() {
@@ -121,7 +124,7 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
 
     /** Takes a node if one is known now. Asks no node. */
     public final void tryKnown() {
-        if (!waitsForQuota()) {
+        if (!mustPause()) {
             attempt();
         }
     }
@@ -156,7 +159,7 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
 
     public final void stop() {
         seeking = false;
-        quotaWait.ifPresent(timer -> timer.cancel(false));
+        pause.ifPresent(timer -> timer.cancel(false));
         lookup.unsubscribe(this);
     }
 

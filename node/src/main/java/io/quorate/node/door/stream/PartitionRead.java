@@ -143,6 +143,11 @@ public final class PartitionRead {
         return meter.isPaused();
     }
 
+    /** See {@link ReadSession#waitsForArchive}. */
+    public boolean waitsForArchive() {
+        return session != null && session.waitsForArchive();
+    }
+
     /** Empty unless the read is under way on a replica that keeps up. */
     public Optional<Marks> currentMarks() {
         return ended || session == null ? Optional.empty() : session.marks();

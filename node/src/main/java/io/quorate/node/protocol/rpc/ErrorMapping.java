@@ -229,7 +229,8 @@ public final class ErrorMapping {
                     REPLICA_FAILED,
                     NO_QUORUM,
                     TRANSACTION_PENDING,
-                    OLD_CONNECTION -> Status.Code.UNAVAILABLE;
+                    OLD_CONNECTION,
+                    ARCHIVE_UNAVAILABLE -> Status.Code.UNAVAILABLE;
             case OUT_OF_SEQUENCE, OFFSET_CONFLICT, REBALANCING, TRANSACTION_ABORTED -> Status.Code.ABORTED;
             case UNKNOWN_TOPIC, UNKNOWN_PARTITION, TOPIC_RECREATED, UNKNOWN_NODE, UNKNOWN_GROUP, UNKNOWN_TRANSACTION ->
                 Status.Code.NOT_FOUND;

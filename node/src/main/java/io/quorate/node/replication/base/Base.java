@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
 
 /**
  * The records of a partition below the start of its Raft log: a manifest, and the packs that it names. Every read
@@ -103,8 +104,13 @@ public record Base(Shelf shelf, Manifest manifest) {
      * @return empty only if the base has no such batch
      */
     public List<StoredBatch> read(long fromOffset, int maxBytes) {
+        return read(fromOffset, maxBytes, offset -> {});
+    }
+
+    /** @param onAborted gets the first offset of each aborted batch among them. Only a verbatim pack has such */
+    public List<StoredBatch> read(long fromOffset, int maxBytes, LongConsumer onAborted) {
         List<Pack> packs = manifest.packsAfter(fromOffset);
-        return packs.isEmpty() ? List.of() : PackReader.read(shelf, packs.get(0), fromOffset, maxBytes);
+        return packs.isEmpty() ? List.of() : PackReader.read(shelf, packs, fromOffset, maxBytes, onAborted);
     }
 
     /**
@@ -113,6 +119,9 @@ public record Base(Shelf shelf, Manifest manifest) {
      */
     public OptionalLong findEarlyEnd(long generation, long offset) {
         long low = manifest.startOffset();
+        if (offset <= low || isNoLaterBefore(generation, Math.min(offset, manifest.floor()))) {
+            return OptionalLong.empty();
+        }
         long high = offset;
         while (low < high) {
             long middle = low + (high - low) / 2;
@@ -128,6 +137,14 @@ public record Base(Shelf shelf, Manifest manifest) {
                 : OptionalLong.empty();
     }
 
+    /** This is the usual case. The manifest shows it for a reader of the log, who must not depend on the bucket. */
+    private boolean isNoLaterBefore(long generation, long offset) {
+        boolean isCold = manifest.packs().stream().anyMatch(pack -> !pack.isLocal());
+        EntryId packed = manifest.floorEntry();
+        return (isCold && packed.index() > 0 && packed.term() <= generation)
+                || read(offset - 1, 0).stream().limit(1).anyMatch(last -> last.generation() <= generation);
+    }
+
     /**
      * Finds the first batch that was appended at or after a time, and returns its first offset.
      *
@@ -140,7 +157,8 @@ public record Base(Shelf shelf, Manifest manifest) {
             if (search.isSure()) {
                 break;
             } else if (pack.maxAppendMillis() < appendMillis
-                    || pack.minAppendMillis() > Math.max(appendMillis, latestMillis)) {
+                    || pack.minAppendMillis() > Math.max(appendMillis, latestMillis)
+                    || (pack.minAppendMillis() >= appendMillis && pack.maxAppendMillis() <= latestMillis)) {
                 search.add(pack.baseOffset(), pack.maxAppendMillis());
             } else {
                 try (PackReader reader = new PackReader(shelf, pack)) {
@@ -151,7 +169,10 @@ public record Base(Shelf shelf, Manifest manifest) {
         return search.found();
     }
 
-    /** Finds the batch with the newest record of a key. That may be a tombstone, or lie below the low-water mark. */
+    /**
+     * Finds the batch with the newest record of a key. That may be a tombstone, or lie below the low-water mark. The records of
+     * verbatim packs are not found.
+     */
     public Optional<StoredBatch> findKey(byte[] key) {
         KeyHash hash = new KeyHash.Hasher().of(key);
         for (int i = manifest.packs().size() - 1; i >= 0; i--) {

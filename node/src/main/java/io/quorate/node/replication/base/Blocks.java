@@ -29,6 +29,11 @@ public final class Blocks {
         return (contentBytes + CONTENT_BYTES - 1) / CONTENT_BYTES * BYTES;
     }
 
+    /** The position in the file of the block that has this position of the content. */
+    static long startOfBlock(long contentPosition) {
+        return contentPosition / CONTENT_BYTES * BYTES;
+    }
+
     static byte[] head(String magic) {
         return ByteBuffer.allocate(HEAD_BYTES)
                 .put(magic.getBytes(StandardCharsets.US_ASCII))

@@ -3,9 +3,10 @@ package io.quorate.node.replication.base;
 
 import java.nio.ByteBuffer;
 
-/** Walks over the key index of a pack, in the order of the hashes. It takes about 20 KiB, and keeps no file open. */
+/** Walks over the key index of a pack, in the order of the hashes. It takes about 20 KiB, or 132 KiB for a pack in the bucket, and keeps no file open. */
 public final class KeyCursor {
     private static final int KEYS_PER_READ = 4 * Blocks.BYTES / Pack.KEY_BYTES;
+    private static final int KEYS_PER_REQUEST = 8 * KEYS_PER_READ;
 
     private final Shelf shelf;
     private final Pack pack;
@@ -26,7 +27,8 @@ public final class KeyCursor {
             return false;
         }
         if (!unseen.hasRemaining()) {
-            int bytes = Math.min(KEYS_PER_READ, pack.keys() - seen) * Pack.KEY_BYTES;
+            int bytes =
+                    Math.min(pack.isLocal() ? KEYS_PER_READ : KEYS_PER_REQUEST, pack.keys() - seen) * Pack.KEY_BYTES;
             try (BlockReader file = new BlockReader(shelf, pack)) {
                 unseen = file.content(pack.positionOfKey(seen), bytes, 0).asReadOnlyBuffer();
             }

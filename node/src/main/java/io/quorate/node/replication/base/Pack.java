@@ -105,6 +105,16 @@ public record Pack(
         return Blocks.fileBytes(positionOfKey(keys) + ROW_BYTES);
     }
 
+    /** The position in the file after the last block with batches. */
+    public long endOfBatches() {
+        return Blocks.fileBytes(batchBytes);
+    }
+
+    /** The position in the file of the first block with marks. */
+    public long startOfIndexes() {
+        return Blocks.startOfBlock(batchBytes);
+    }
+
     static long positionOfRow(long fileBytes) {
         return fileBytes / Blocks.BYTES * Blocks.CONTENT_BYTES - ROW_BYTES;
     }

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 
 /** Finds and reads the batches of one {@link Pack}. One thread. */
 final class PackReader implements AutoCloseable {
@@ -52,13 +53,21 @@ final class PackReader implements AutoCloseable {
 
     /** See {@link Base#read}. */
     static List<StoredBatch> read(Shelf shelf, Pack pack, long fromOffset, int maxBytes) {
-        try (PackReader reader = new PackReader(shelf, pack)) {
-            return reader.read(fromOffset, maxBytes);
+        return read(shelf, List.of(pack), fromOffset, maxBytes, offset -> {});
+    }
+
+    /** Reads the first of the packs. */
+    static List<StoredBatch> read(
+            Shelf shelf, List<Pack> packs, long fromOffset, int maxBytes, LongConsumer onAborted) {
+        try (PackReader reader = new PackReader(shelf, packs.get(0))) {
+            long position = reader.positionBefore(fromOffset);
+            shelf.readAhead(packs, Blocks.startOfBlock(position), maxBytes);
+            return reader.read(position, fromOffset, maxBytes, onAborted);
         }
     }
 
-    private List<StoredBatch> read(long fromOffset, int maxBytes) {
-        long position = positionBefore(fromOffset);
+    private List<StoredBatch> read(long start, long fromOffset, int maxBytes, LongConsumer onAborted) {
+        long position = start;
         long aheadTo = Math.min(pack.batchBytes(), position + Pack.MARK_INTERVAL_BYTES + maxBytes);
         List<StoredBatch> batches = new ArrayList<>();
         long bytes = 0;
@@ -70,6 +79,9 @@ final class PackReader implements AutoCloseable {
                     break;
                 }
                 batches.add(batch(header));
+                if (header.isAborted()) {
+                    onAborted.accept(header.baseOffset());
+                }
             }
             position = header.end();
         }

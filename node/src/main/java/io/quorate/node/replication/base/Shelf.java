@@ -52,6 +52,9 @@ public interface Shelf {
         return open(pack.name());
     }
 
+    /** Hears that a reader takes this many bytes from a position in the first of these packs, and may go on. */
+    default void readAhead(List<Pack> packs, long position, int readBytes) {}
+
     /** The sorted names of all files, and of the remains of uploads. */
     List<String> list();
 

@@ -3,9 +3,9 @@ package io.quorate.node.replication.bucket;
 
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.replication.base.DamagedBaseException;
-import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.Shelf;
+import io.quorate.node.replication.bucket.PackCache.Span;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,49 +15,105 @@ import java.util.Optional;
  * The shelf of a replica, with the packs that are only in the bucket. Each fault of such a pack is a {@link
  * BucketException}, so it never counts as damage of the replica.
  *
- * @param bucket empty on a node without an archive
+ * @param cache empty if the bucket cannot or must not be asked
  */
-public record TieredShelf(Shelf local, long groupId, Optional<Bucket> bucket) implements Shelf {
+public record TieredShelf(Shelf local, long groupId, Optional<PackCache> cache) implements Shelf {
+    /** A reader gets this many of its reads ahead. It takes small ones until it has shown that it goes on. */
+    private static final int READS_AHEAD = 16;
+
+    /** A longer read of an index walks over it. It would only push the pages of searches out of the cache. */
+    private static final int PROBE_BYTES = 8 << 10;
 
     @Override
     public Download open(Pack pack) {
         if (pack.isLocal()) {
             return local.open(pack);
         }
-        Location at = pack.location().orElseThrow();
-        String key = BucketShelf.keyOfPack(Long.toString(groupId), at);
-        Bucket source = bucket.orElseThrow(
+        String key = keyOf(pack);
+        PackCache source = cache.orElseThrow(
                 () -> new BucketException(ArchiveTrouble.Kind.ABSENT, key, "this node has no archive.url", null));
-        Download object = new BucketShelf(source, at.folder(), groupId).open(pack);
-        return new Download() {
-            @Override
-            public long size() {
-                return pack.bytes();
-            }
+        source.recentFault(key).ifPresent(fault -> {
+            throw fault;
+        });
+        return new Cold(source, key, pack);
+    }
 
-            @Override
-            public void read(ByteBuffer target, long position) {
-                try {
-                    object.read(target, position);
-                } catch (DamagedBaseException damage) {
-                    throw onDamage(damage);
+    private String keyOf(Pack pack) {
+        return BucketShelf.keyOfPack(Long.toString(groupId), pack.location().orElseThrow());
+    }
+
+    @Override
+    public void readAhead(List<Pack> packs, long position, int readBytes) {
+        long wanted = (long) READS_AHEAD * readBytes / PackCache.RANGE_BYTES;
+        long left = readBytes == 0 ? 0 : 1 + Math.min(wanted, ArchiveSetup.READ_THREADS);
+        long from = position;
+        for (Pack pack : packs) {
+            if (left == 0 || pack.isLocal() || cache.isEmpty()) {
+                return;
+            }
+            Cold object = new Cold(cache.get(), keyOf(pack), pack);
+            for (; left > 0 && from < pack.endOfBatches(); left--) {
+                Span range = object.rangeAt(from);
+                Optional<Span> marks = Optional.of(object.pageAt(pack.startOfIndexes()))
+                        .filter(page -> range.position() == 0 && pack.marks() > 1);
+                if (!cache.get().expect(range, marks)) {
+                    return;
                 }
+                from = range.position() + range.length();
             }
+            from = 0;
+        }
+    }
 
-            @Override
-            public BucketException onDamage(DamagedBaseException damage) {
-                return new BucketException(
-                        ArchiveTrouble.Kind.DAMAGED,
-                        key,
-                        "is damaged at position " + damage.position() + ": " + damage.found(),
-                        null);
-            }
+    private record Cold(PackCache cache, String key, Pack pack) implements Download {
+        Span rangeAt(long position) {
+            return spanAt(position, 0, pack.endOfBatches(), PackCache.RANGE_BYTES);
+        }
 
-            @Override
-            public void close() {
-                object.close();
+        Span pageAt(long position) {
+            return spanAt(position, pack.startOfIndexes(), pack.bytes(), PackCache.PAGE_BYTES);
+        }
+
+        private Span spanAt(long position, long start, long end, int stepBytes) {
+            long from = position - (position - start) % stepBytes;
+            return new Span(key, from, (int) Math.min(stepBytes, end - from));
+        }
+
+        @Override
+        public long size() {
+            return pack.bytes();
+        }
+
+        @Override
+        public void read(ByteBuffer target, long position) {
+            long end = position + target.remaining();
+            boolean isProbe = position >= pack.startOfIndexes() && target.remaining() <= PROBE_BYTES;
+            try {
+                for (long at = position; at < end; at = end - target.remaining()) {
+                    if (at < pack.endOfBatches() && cache.readRange(rangeAt(at), at, target)) {
+                        continue;
+                    }
+                    if (isProbe && end <= size()) {
+                        cache.readPage(pageAt(at), at, target);
+                    } else {
+                        target.put(cache.fetch(new Span(key, at, target.remaining())));
+                    }
+                }
+            } catch (BucketException fault) {
+                throw cache.onFailed(key, fault);
             }
-        };
+        }
+
+        @Override
+        public BucketException onDamage(DamagedBaseException damage) {
+            String found = "is damaged at position " + damage.position() + ": " + damage.found();
+            return cache.onFailed(key, new BucketException(ArchiveTrouble.Kind.DAMAGED, key, found, null));
+        }
+
+        @Override
+        public void close() {
+            // Each read is a call of its own.
+        }
     }
 
     @Override

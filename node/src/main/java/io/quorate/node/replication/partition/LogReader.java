@@ -78,6 +78,9 @@ final class LogReader implements ReadSession {
     /** Estimated size of the next chunk from the disk. */
     private long expectedBytes;
 
+    /** Whether the sink had no room for the last chunk. */
+    private boolean hasDropped;
+
     /** True while a disk read, or the pause before its retry, is under way. */
     private boolean busy;
     /** True if this reader has caught up, and is woken when more entries are applied. */
@@ -232,7 +235,16 @@ final class LogReader implements ReadSession {
             handOverIfThereIsRoom(recent);
         } else if (hasRoomFor(Math.max(expectedBytes, chunkBytes()))) {
             busy = log.read(next, chunkBytes(), committed, resume, this::onRead);
+            if (waitsForArchive() && !hasDropped) {
+                // Readers of local records need the room, and the bucket may hang.
+                hasRoomFor(0);
+            }
         }
+    }
+
+    @Override
+    public boolean waitsForArchive() {
+        return state == State.READING && log.isCold(next.offset());
     }
 
     private void onRead(Result<Chunk> read) {
@@ -279,7 +291,8 @@ final class LogReader implements ReadSession {
     /** If the sink has no room, the chunk is dropped and read again later, so it takes no memory meanwhile. */
     private void handOverIfThereIsRoom(Chunk chunk) {
         expectedBytes = chunk.sizeBytes();
-        if (hasRoomFor(chunk.sizeBytes())) {
+        hasDropped = !hasRoomFor(chunk.sizeBytes());
+        if (!hasDropped) {
             takenBytes += chunk.sizeBytes();
             handOver(chunk);
         }

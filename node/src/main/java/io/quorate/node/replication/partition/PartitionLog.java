@@ -9,10 +9,8 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.Base;
-import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Manifest.Break;
-import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.transaction.AbortedRange;
 import io.quorate.node.replication.transaction.Marker;
@@ -25,7 +23,6 @@ import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.TermStarts;
-import io.quorate.wire.CodecUnavailableException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,11 +42,7 @@ import org.jspecify.annotations.Nullable;
  * Knows where the records of a partition lie: recent ones in the memory of the Raft core, older ones in segments, and those
  * below the floor in the packs of the base. Every reader of records asks this class. Event loop only.
  *
- * <p>The read thread does the work on the disk. That thread also deletes segments and packs, so a task finds all that
- * was there when the loop submitted it. A read that fails is refused with the reason, and the replica hears of the fault. So damage is
- * never skipped, and is repaired (promise P8).
- *
- * <p>Batches are read from the disk in <em>turns</em>, so all readers of a node together hold only a few chunks. A
+ * <p>Batches are read from the disk or the bucket in <em>turns</em>, so all readers of a node together hold only a few chunks. A
  * method that needs a turn returns false if there is none. It then runs {@code onTurn} when the caller may try again.
  */
 public class PartitionLog {
@@ -97,11 +90,15 @@ public class PartitionLog {
                     : batches.stream()
                             .filter(batch -> batch.baseOffset() < stable)
                             .toList();
-            Predicate<StoredBatch> isAborted = outcomes.abortedAmong(decided);
-            StoredBatch last = decided.isEmpty() ? null : decided.get(decided.size() - 1);
+            return new Chunk(decided, next.offset() <= stable ? next : new Place(stable), sizeBytes, sweep)
+                    .without(outcomes.abortedAmong(decided));
+        }
+
+        Chunk without(Predicate<StoredBatch> isAborted) {
+            StoredBatch last = batches.isEmpty() ? null : batches.get(batches.size() - 1);
             return new Chunk(
-                    decided.stream().filter(isAborted.negate()).toList(),
-                    next.offset() <= stable ? next : new Place(stable),
+                    batches.stream().filter(isAborted.negate()).toList(),
+                    next,
                     sizeBytes,
                     sweep,
                     last != null && isAborted.test(last) ? last.generation() : 0);
@@ -117,6 +114,8 @@ public class PartitionLog {
         @Nullable
         StoredBatch partOf(StoredBatch appended);
     }
+
+    private record Reading(Place from, int maxBytes, boolean committed, Visibility visible) {}
 
     /** The committed records of one generation, and the times of its first and last entry. */
     public record Generation(long generation, long firstOffset, long nextOffset, long firstMillis, long lastMillis) {}
@@ -134,7 +133,8 @@ public class PartitionLog {
 
     private final Replica replica;
     private final PartitionStateMachine machine;
-    private final ReadTurns turns;
+    private final ReadTasks tasks;
+    private final PackedRecords packed;
 
     /** The start of the log on this disk when the replica was last opened, repaired or restored from a snapshot. */
     private long heldFromOffset;
@@ -146,7 +146,8 @@ public class PartitionLog {
     public PartitionLog(Replica replica, PartitionStateMachine machine) {
         this.replica = replica;
         this.machine = machine;
-        this.turns = replica.context().readTurns();
+        this.tasks = new ReadTasks(replica);
+        this.packed = new PackedRecords(replica, tasks);
         noteBeginning();
     }
 
@@ -202,7 +203,7 @@ public class PartitionLog {
 
     /** See {@link io.quorate.node.api.Marks#floor}. */
     protected long floor() {
-        return baseFloor();
+        return isCompacted || hasHolesInBase() ? packed.verbatimFrom() : 0;
     }
 
     /** See {@link io.quorate.node.api.Marks#sweptOffset}. */
@@ -227,6 +228,15 @@ public class PartitionLog {
     /** Whether readers start in the base. */
     public boolean hasPackedRecords() {
         return baseFloor() > startOffset();
+    }
+
+    private boolean hasHolesInBase() {
+        return packed.verbatimFrom() > startOffset();
+    }
+
+    /** Whether a read from this offset needs the bucket. */
+    boolean isCold(long offset) {
+        return offset < baseFloor() && packed.coldPackAt(offset).isPresent();
     }
 
     /** First index that is on this disk and not trimmed. */
@@ -254,7 +264,7 @@ public class PartitionLog {
 
     /** A read must know that from its start, so it is true before the first pack. */
     protected boolean mayHaveHoles() {
-        return isCompacted || hasPackedRecords();
+        return isCompacted || hasHolesInBase();
     }
 
     /** The size of the newest applied entry, if it is in memory. */
@@ -286,14 +296,16 @@ public class PartitionLog {
     /** Reads a chunk in a turn. A shortage of files is no fault: after a pause, the answer has got no further. */
     boolean read(Place from, int maxBytes, boolean committed, Runnable onTurn, Consumer<Result<Chunk>> answer) {
         Result<Chunk> nothing = new Result.Ok<>(new Chunk(List.of(), from, 0, sweep()));
-        // After a trim of the whole base, the marks would deny the holes of its chunk.
+        // After a trim, the marks may deny the holes of the chunk.
+        boolean mayHaveHoles = from.offset() < packed.verbatimFrom();
         Consumer<Result<Chunk>> unlessTrimmed =
-                from.offset() < baseFloor() ? chunk -> answer.accept(hasPackedRecords() ? chunk : nothing) : answer;
-        return inTurn(onTurn, () -> start(from, maxBytes, committed), Result.Ok::new, unlessTrimmed, fault -> {
+                mayHaveHoles ? chunk -> answer.accept(hasHolesInBase() ? chunk : nothing) : answer;
+        Reading reading = new Reading(from, maxBytes, committed, this::visiblePart);
+        return inTurn(onTurn, reading, Result.Ok::new, unlessTrimmed, fault -> {
             if (fault instanceof ShortageException) {
                 replica.health().afterShortage(() -> answer.accept(nothing));
             } else {
-                refuse(fault, answer);
+                tasks.refuse(fault, answer);
             }
         });
     }
@@ -307,15 +319,15 @@ public class PartitionLog {
      */
     public <T> boolean scan(
             long offset, int maxBytes, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
-        Supplier<Supplier<Chunk>> reading = () -> start(new Place(offset), maxBytes, this::visiblePart);
-        return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
+        Reading reading = new Reading(new Place(offset), maxBytes, false, this::visiblePart);
+        return inTurn(onTurn, reading, work, answer, fault -> tasks.refuse(fault, answer));
     }
 
     /** Like {@link #scan}, for an offset below the stable offset. The chunk ends there, and has no aborted batch. */
     public <T> boolean scanCommitted(
             long offset, int maxBytes, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
-        Supplier<Supplier<Chunk>> reading = () -> start(new Place(offset), maxBytes, true);
-        return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
+        Reading reading = new Reading(new Place(offset), maxBytes, true, this::visiblePart);
+        return inTurn(onTurn, reading, work, answer, fault -> tasks.refuse(fault, answer));
     }
 
     /**
@@ -326,16 +338,14 @@ public class PartitionLog {
      */
     <T> boolean scanAppended(
             long offset, int maxBytes, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
-        Supplier<Supplier<Chunk>> reading = () -> start(new Place(offset), maxBytes, appended -> appended);
-        return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
+        Reading reading = new Reading(new Place(offset), maxBytes, false, appended -> appended);
+        return inTurn(onTurn, reading, work, answer, fault -> tasks.refuse(fault, answer));
     }
 
     /** Like {@link #scan}, for the batch with the last record of a key below the floor. The chunk may have none. */
     public <T> boolean scanPacked(
             byte[] key, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
-        Supplier<Supplier<Chunk>> reading =
-                () -> startInBase(base -> base.findKey(key).stream().toList());
-        return inTurn(onTurn, reading, work, answer, fault -> refuse(fault, answer));
+        return packed.scanKey(key, startOffset(), onTurn, work, answer);
     }
 
     /** The batch that was appended with this offset, even if it is not committed; empty unless it is in memory. */
@@ -345,7 +355,7 @@ public class PartitionLog {
 
     /** Stops waiting for a turn. */
     void forget(Runnable onTurn) {
-        turns.forget(onTurn);
+        tasks.forget(onTurn);
     }
 
     private static Chunk chunkOf(Place from, List<LogEntry> entries, Visibility visible, Sweep sweep) {
@@ -366,82 +376,34 @@ public class PartitionLog {
         return new Chunk(batches, new Place(last.nextOffset(), last.index() + 1), sizeBytes, sweep);
     }
 
-    /**
-     * The turn lasts until the answer has been taken, because it limits the memory of chunks that are under way.
-     *
-     * @param reading starts to read, on the loop. The read thread gets the chunk from its result
-     */
+    /** Below the floor the base is read even if the log still has the entries, so all replicas serve the same. */
     private <T> boolean inTurn(
             Runnable onTurn,
-            Supplier<Supplier<Chunk>> reading,
+            Reading asked,
             Function<Chunk, Result<T>> work,
             Consumer<Result<T>> answer,
             Consumer<StorageException> onFault) {
-        if (!turns.begin(onTurn)) {
-            return false;
+        long offset = asked.from().offset();
+        if (offset >= baseFloor()) {
+            return tasks.inTurn(onTurn, () -> start(asked), work, answer, onFault);
         }
-        Supplier<Chunk> chunk = reading.get();
-        replica.access()
-                .<Result<T>>offload(
-                        replica.context().readExecutor(),
-                        store -> {
-                            try {
-                                return work.apply(chunk.get());
-                            } catch (CodecUnavailableException missing) {
-                                return new Result.Refused<>(PartitionRefusals.noCodec(missing));
-                            }
-                        },
-                        result -> endTurn(answer, result),
-                        fault -> endTurn(onFault, fault));
-        return true;
+        Sweep sweep = sweep();
+        Function<Base, Chunk> read =
+                base -> PackedRecords.chunkAt(base, offset, asked.maxBytes(), asked.committed(), sweep);
+        return packed.read(read, offset, onTurn, work, answer, onFault);
     }
 
-    private <T> void endTurn(Consumer<T> then, T outcome) {
-        try {
-            then.accept(outcome);
-        } finally {
-            turns.end();
-        }
-    }
-
-    private Supplier<Chunk> start(Place from, int maxBytes, boolean committed) {
-        Supplier<Chunk> chunk = start(from, maxBytes, this::visiblePart);
-        if (!committed || !needsFilter(from.offset())) {
+    private Supplier<Chunk> start(Reading asked) {
+        Place from = asked.from();
+        List<LogEntry> recent = recentEntries(from, asked.maxBytes());
+        Supplier<List<LogEntry>> entries = recent == null ? startReading(from, asked.maxBytes()) : () -> recent;
+        Sweep sweep = sweep();
+        Supplier<Chunk> chunk = () -> chunkOf(from, entries.get(), asked.visible(), sweep);
+        if (!asked.committed() || !needsFilter(from.offset())) {
             return chunk;
         }
         Outcomes outcomes = outcomesFrom(from.offset());
         return () -> chunk.get().committedPart(outcomes);
-    }
-
-    /** Below the floor the base is read even if the log still has the entries, so all replicas serve the same. */
-    private Supplier<Chunk> start(Place from, int maxBytes, Visibility visible) {
-        if (from.offset() < baseFloor()) {
-            return startInBase(base -> base.read(from.offset(), maxBytes));
-        }
-        List<LogEntry> recent = recentEntries(from, maxBytes);
-        Supplier<List<LogEntry>> entries = recent == null ? startReading(from, maxBytes) : () -> recent;
-        Sweep sweep = sweep();
-        return () -> chunkOf(from, entries.get(), visible, sweep);
-    }
-
-    /**
-     * The chunk ends with its last batch, and not with the hole behind it. A break may lie in that hole, and a reader
-     * that names the generation of its last record would then seem to have seen records that the break has lost.
-     */
-    private Supplier<Chunk> startInBase(Function<Base, List<StoredBatch>> read) {
-        Base base = replica.base().base().orElseThrow();
-        Sweep sweep = sweep();
-        return ParallelExecutor.ahead(replica.context().readExecutor(), () -> {
-            List<StoredBatch> batches = read.apply(base);
-            long next = batches.isEmpty()
-                    ? base.manifest().floor()
-                    : batches.get(batches.size() - 1).nextOffset();
-            return new Chunk(
-                    batches,
-                    new Place(next),
-                    batches.stream().mapToLong(StoredBatch::sizeBytes).sum(),
-                    sweep);
-        });
     }
 
     /** A deletion that runs meanwhile ends before the start of the log. A later one waits for this read. */
@@ -482,7 +444,7 @@ public class PartitionLog {
 
     // ---- transactions
 
-    /** A base has neither open nor aborted records. */
+    /** A base has no open records, and knows its aborted ones. */
     private boolean needsFilter(long offset) {
         return (machine.transactions().hasAborted() || stableOffset() < endOffset()) && offset >= baseFloor();
     }
@@ -523,19 +485,37 @@ public class PartitionLog {
      * future come from a wrong clock and are ignored.
      */
     void findOffset(long appendTimeMillis, Consumer<Result<Long>> answer) {
+        long latest = replica.context().time().millis() + ClusterClock.FUTURE_MILLIS;
+        long floor = baseFloor();
+        if (replica.base().isLost() || !hasPackedRecords()) {
+            findOffsetInLog(appendTimeMillis, latest, answer);
+            return;
+        }
+        packed.findOffset(
+                appendTimeMillis,
+                latest,
+                found -> found.ifOkOrElse(
+                        offset -> {
+                            if (offset.isPresent()) {
+                                answer.accept(new Result.Ok<>(Math.max(offset.getAsLong(), startOffset())));
+                            } else if (!tasks.isReadable()) {
+                                answer.accept(new Result.Refused<>(PartitionRefusals.readEnded(replica.name())));
+                            } else if (floor == baseFloor()) {
+                                findOffsetInLog(appendTimeMillis, latest, answer);
+                            } else {
+                                findOffset(appendTimeMillis, answer);
+                            }
+                        },
+                        refusal -> answer.accept(new Result.Refused<>(refusal))));
+    }
+
+    private void findOffsetInLog(long appendTimeMillis, long latest, Consumer<Result<Long>> answer) {
         // Applied entries are committed, so they cannot be truncated during the search.
         long applied = replica.appliedIndex();
         long end = endOffset();
-        long latest = replica.context().time().millis() + ClusterClock.FUTURE_MILLIS;
-        Optional<Base> base = replica.base().base().filter(held -> hasPackedRecords());
         long floor = baseFloor();
-        offload(
+        tasks.offload(
                 store -> {
-                    OptionalLong packed = base.map(held -> held.findOffset(appendTimeMillis, latest))
-                            .orElse(OptionalLong.empty());
-                    if (packed.isPresent()) {
-                        return packed.getAsLong();
-                    }
                     long index = store.indexOfTimestamp(appendTimeMillis, latest, applied);
                     // An entry without records has the offset of the next one.
                     return index > applied
@@ -553,16 +533,14 @@ public class PartitionLog {
         Consumer<Optional<Long>> tell =
                 found -> answer.accept(found.map(OptionalLong::of).orElse(OptionalLong.empty()));
         LogEntry recent = inMemory(offset);
-        if (offset < baseFloor()) {
-            Optional<Base> base = replica.base().base().filter(held -> offset >= startOffset());
-            probe(
-                    store -> base.flatMap(held -> held.read(offset, 0).stream().findFirst())
-                            .map(StoredBatch::appendTimeMillis),
-                    tell);
+        if (offset < Math.min(baseFloor(), startOffset())) {
+            answer.accept(OptionalLong.empty());
+        } else if (offset < baseFloor()) {
+            packed.findAppendTime(offset, tell);
         } else if (recent != null) {
             answer.accept(OptionalLong.of(recent.timestampMillis()));
         } else {
-            probe(
+            tasks.probe(
                     store -> offset < store.firstOffset()
                             ? Optional.empty()
                             : Optional.of(
@@ -600,17 +578,16 @@ public class PartitionLog {
         } else if (inMemory.isPresent()) {
             answer.accept(new Result.Ok<>(new End(term, inMemory.getAsLong(), false)));
         } else {
-            offload(store -> new End(term, entry(store, next).baseOffset(), false), answer);
+            tasks.offload(store -> new End(term, entry(store, next).baseOffset(), false), answer);
         }
     }
 
     /** See {@link Base#findEarlyEnd}. */
     void findEarlyEnd(long generation, long offset, Consumer<Result<OptionalLong>> answer) {
-        Optional<Base> base = replica.base().base().filter(held -> hasPackedRecords());
-        if (base.isEmpty()) {
+        if (replica.base().isLost() || !hasPackedRecords()) {
             answer.accept(new Result.Ok<>(OptionalLong.empty()));
         } else {
-            offload(store -> base.get().findEarlyEnd(generation, offset), answer);
+            packed.findEarlyEnd(generation, offset, answer);
         }
     }
 
@@ -654,11 +631,11 @@ public class PartitionLog {
         // By the index after each break: its generation.
         Map<Long, Long> starts = new TreeMap<>();
         long trimmedTerm = terms.termAt(trimmed);
-        List<Break> packed = packedBreaks().stream()
+        List<Break> inBase = packedBreaks().stream()
                 .filter(each -> each.place().generation() <= trimmedTerm)
                 .toList();
         long lastPacked =
-                packed.isEmpty() ? 0 : packed.get(packed.size() - 1).place().generation();
+                inBase.isEmpty() ? 0 : inBase.get(inBase.size() - 1).place().generation();
         if (Breaks.lieBetween(lastPacked, trimmedTerm)) {
             starts.put(trimmed + 1, trimmedTerm);
         }
@@ -674,9 +651,9 @@ public class PartitionLog {
         long firstOffset = startOffset();
         Map<Long, Long> termsBefore = new TreeMap<>();
         starts.keySet().forEach(index -> termsBefore.put(index, terms.termAt(index - 1)));
-        offload(
+        tasks.offload(
                 store -> {
-                    List<Break> breaks = new ArrayList<>(packed);
+                    List<Break> breaks = new ArrayList<>(inBase);
                     starts.forEach((index, term) -> {
                         Breaks.Place place = place(store, term, term == trimmedTerm, index, applied)
                                 .orElse(new Breaks.Place(term, end, nowMillis));
@@ -730,7 +707,7 @@ public class PartitionLog {
         if (index >= core.tailStart() && index <= core.lastIndex()) {
             answer.accept(Optional.of(core.tailEntry(index)));
         } else {
-            probe(
+            tasks.probe(
                     store -> index < store.firstIndex()
                             ? Optional.empty()
                             : store.read(index, index, 0).stream().findFirst(),
@@ -759,32 +736,5 @@ public class PartitionLog {
 
     private static LogEntry entry(LogStore store, long index) {
         return store.read(index, index, 0).get(0);
-    }
-
-    /** Reads for a report, which may ask a replica in any state, and does without an answer. */
-    private <T> void probe(Function<LogStore, Optional<T>> work, Consumer<Optional<T>> answer) {
-        if (!replica.isRunning() || replica.isBeingReplaced() || replica.isQuarantined()) {
-            answer.accept(Optional.empty());
-        } else {
-            offload(work, found -> found.ifOkOrElse(answer, refusal -> answer.accept(Optional.empty())));
-        }
-    }
-
-    private <T> void offload(Function<LogStore, T> work, Consumer<Result<T>> answer) {
-        replica.access()
-                .offload(
-                        replica.context().readExecutor(),
-                        work,
-                        found -> answer.accept(new Result.Ok<>(found)),
-                        fault -> refuse(fault, answer));
-    }
-
-    private <T> void refuse(StorageException fault, Consumer<Result<T>> answer) {
-        answer.accept(new Result.Refused<>(PartitionRefusals.ofReadFault(replica.name(), fault)));
-        if (fault instanceof DamagedBaseException damage) {
-            replica.onBaseDamaged(damage);
-        } else {
-            replica.health().onReadFailed(fault);
-        }
     }
 }

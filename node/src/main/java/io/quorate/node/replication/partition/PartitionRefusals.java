@@ -4,12 +4,15 @@ package io.quorate.node.replication.partition;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.PackCache;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.text.ShellWords;
@@ -245,6 +248,53 @@ public final class PartitionRefusals {
             return corruptReplica(group, why);
         }
         return fault instanceof CorruptLogException ? corruptReplica(group, why) : replicaFailed(group, why);
+    }
+
+    /** The bucket's own words may name its account or address, so only the log and the status have them. */
+    static Refusal archiveUnavailable(GroupName group, BucketException fault, boolean hasArchive) {
+        ArchiveTrouble.Kind kind = BucketException.kindOf(fault);
+        String replace = "; an operator has to put it back, or trim the partition beyond it";
+        String check = "; ask again, and look at quorate cluster status if it lasts";
+        String why =
+                switch (kind) {
+                    case MISSING -> "it is missing" + replace;
+                    case DAMAGED -> "it is damaged" + replace;
+                    case SLOW -> "the bucket is too slow" + check;
+                    case REFUSING, FULL, TWIN -> "the bucket refuses this node" + check;
+                    case ABSENT ->
+                        hasArchive
+                                ? "the bucket fails" + check
+                                : "this node has no archive.url; an operator has to set it";
+                };
+        return Refusal.of(
+                        Reason.ARCHIVE_UNAVAILABLE,
+                        "these records of " + group.label() + " are only in the archive's object " + fault.file()
+                                + ", and " + why)
+                .with("cause", kind.name())
+                .retryAfter(PackCache.PAUSE_MILLIS);
+    }
+
+    static Refusal tooManyColdSearches(Budget searches) {
+        return Refusal.of(
+                        Reason.OVERLOADED,
+                        "this node has " + searches.limit()
+                                + " searches that wait for the archive, which is its limit; ask again later")
+                .retryAfter(SHORTAGE_RETRY_MILLIS);
+    }
+
+    static Refusal keysNotIndexed(GroupName group) {
+        return Refusal.of(
+                        Reason.OVERLOADED,
+                        "compaction has not indexed the keys of the archived records of " + group.label()
+                                + " yet; ask again later")
+                .retryAfter(SHORTAGE_RETRY_MILLIS);
+    }
+
+    static Refusal readEnded(GroupName group) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "the replica of " + group.label() + " on this node has changed during the read; ask again")
+                .retryAfter(RECOVERING_RETRY_MILLIS);
     }
 
     static Refusal nodeOverloaded(Budget budget) {

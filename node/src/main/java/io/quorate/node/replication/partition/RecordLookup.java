@@ -24,7 +24,8 @@ import java.util.function.Function;
  * first search reads the log up to its match, and notes what it has seen in a {@link TimestampIndex}. Below the floor, the
  * manifest tells which packs to skip.
  *
- * <p>The searches take turns, one chunk at a time, so they share that work. Event loop only; the read thread scans.
+ * <p>The searches take turns, one chunk at a time, so they share that work. Those in the bucket take turns in a second
+ * lookup, so that the others do not wait for it. Event loop only; other threads scan.
  */
 final class RecordLookup {
     private static final int MAX_SEARCHES = 1_024;
@@ -33,7 +34,9 @@ final class RecordLookup {
     private final PartitionLog log;
     private final Replica replica;
     private final Runnable step = this::step;
-    private final TimestampIndex index = new TimestampIndex();
+    private final TimestampIndex index;
+    private final boolean isCold;
+    private final RecordLookup other;
 
     /** The first one is next, or is being scanned for. */
     private final Deque<Search> searches = new ArrayDeque<>();
@@ -62,25 +65,45 @@ final class RecordLookup {
     RecordLookup(PartitionReplica partition) {
         this.log = partition.log();
         this.replica = partition.replica();
+        this.index = new TimestampIndex();
+        this.isCold = false;
+        this.other = new RecordLookup(this);
+    }
+
+    private RecordLookup(RecordLookup local) {
+        this.log = local.log;
+        this.replica = local.replica;
+        this.index = local.index;
+        this.isCold = true;
+        this.other = local;
     }
 
     /** Searches the records that can be read now. */
     void find(RecordSearch asked, Consumer<Result<Optional<Match>>> answer) {
+        Search search = new Search(asked, answer);
+        begin(search);
+        (log.isCold(skip(search)) ? other : this).add(search);
+    }
+
+    private void add(Search search) {
         if (searches.size() == MAX_SEARCHES) {
             String full = replica.name().label() + " has " + MAX_SEARCHES
                     + " searches by time under way, which is its limit; ask again later";
-            answer.accept(
+            search.answer.accept(
                     new Result.Refused<>(Refusal.of(Reason.OVERLOADED, full).retryAfter(RETRY_MILLIS)));
             return;
         }
-        Search search = new Search(asked, answer);
-        begin(search);
         searches.add(search);
         step();
     }
 
     /** Refuses the searches under way. The index stays valid. */
     void refuseAll(Refusal refusal) {
+        other.refuseOwn(refusal);
+        refuseOwn(refusal);
+    }
+
+    private void refuseOwn(Refusal refusal) {
         log.forget(step);
         List<Search> refused = List.copyOf(searches);
         searches.clear();
@@ -140,6 +163,8 @@ final class RecordLookup {
                 searches.removeFirst().answer.accept(new Result.Ok<>(search.best));
             } else if (replica.isBeingReplaced()) {
                 refuseAll(PartitionRefusals.catchingUp(replica.name()));
+            } else if (log.isCold(search.nextOffset) != isCold) {
+                other.add(searches.removeFirst());
             } else if (!scan(search)) {
                 return;
             }
@@ -153,10 +178,19 @@ final class RecordLookup {
                 new Result.Ok<>(scan.scan(chunk.batches(), from, chunk.next().offset()));
         scanning = log.scan(from, PartitionLog.CHUNK_BYTES, step, work, scanned -> {
             scanning = false;
-            scanned.ifOkOrElse(span -> onScanned(search, span, scan.match()), this::refuseAll);
+            scanned.ifOkOrElse(span -> onScanned(search, span, scan.match()), refusal -> onRefused(search, refusal));
             step();
         });
         return scanning;
+    }
+
+    /** The other searches may need other objects. */
+    private void onRefused(Search search, Refusal refusal) {
+        if (!isCold) {
+            refuseOwn(refusal);
+        } else if (searches.remove(search)) {
+            search.answer.accept(new Result.Refused<>(refusal));
+        }
     }
 
     private void onScanned(Search search, Span span, Optional<Match> match) {

@@ -20,7 +20,8 @@ import java.util.function.Consumer;
  * a lost answer, as KafkaJS does. To call those a duplicate would acknowledge records that are not stored.
  *
  * <p>Timestamps and encoding do not count, since some clients encode each attempt anew. A trimmed original cannot be
- * compared, so its retry is believed. Below the floor, the records that are left are compared. Event loop only; the
+ * compared, so its retry is believed. So is that of an original in the bucket, for which no append
+ * may wait. Below the floor, the records that are left are compared. Event loop only; the
  * read thread reads and decodes.
  *
  * <p>All later appends wait for a comparison, and clients that wait too long send their retries again. So the retries
@@ -69,7 +70,8 @@ final class RetryCheck {
     void step() {
         while (!comparing && (!round.isEmpty() || beginRound())) {
             Retry retry = round.element();
-            if (retry.baseOffset() + retry.count() <= log.startOffset()) {
+            if (retry.baseOffset() + retry.count() <= log.startOffset()
+                    || log.isCold(Math.max(retry.baseOffset(), log.startOffset()))) {
                 round.remove().answer().accept(new Result.Ok<>(true));
             } else if (partition.replica().isBeingReplaced()) {
                 round.remove().answer().accept(new Result.Refused<>(PartitionRefusals.catchingUp(partition.name())));

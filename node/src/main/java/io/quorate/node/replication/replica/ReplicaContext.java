@@ -65,8 +65,7 @@ public record ReplicaContext(
 
     /** Adds the packs in the bucket to a group's shelf. Neither the read thread nor the background thread may read those. */
     public Shelf tiered(Shelf local, long groupId) {
-        return new TieredShelf(
-                local, groupId, archive.map(access -> access.setup().bucket()));
+        return new TieredShelf(local, groupId, archive.map(ArchiveAccess::cache));
     }
     /** A copy for one replica. Its loop reports bugs to {@code onBug} instead of stopping the node. */
     ReplicaContext ofReplica(Consumer<Throwable> onBug) {

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.TieredShelf;
+import io.quorate.node.replication.partition.PartitionLog.Chunk;
+import io.quorate.node.replication.partition.PartitionLog.Place;
+import io.quorate.node.replication.partition.PartitionLog.Sweep;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.seam.ParallelExecutor;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Reads the records below the floor for a {@link PartitionLog}. Event loop only.
+ *
+ * <p>A search begins on the read thread. If it meets a pack in the bucket, it begins again as cold work. So no search waits for
+ * the bucket unless it needs that.
+ */
+final class PackedRecords {
+    private final Replica replica;
+    private final ReadTasks tasks;
+
+    // The marks ask for each response, so the walks over the packs are done once for each manifest.
+    private StepName walked = StepName.NONE;
+    private long verbatimFrom;
+    private long verbatimTo;
+
+    PackedRecords(Replica replica, ReadTasks tasks) {
+        this.replica = replica;
+        this.tasks = tasks;
+    }
+
+    /** From this offset to the floor, the base has all that the log had. */
+    long verbatimFrom() {
+        walk();
+        return replica.base().isLost() ? replica.base().floor() : verbatimFrom;
+    }
+
+    private void walk() {
+        Manifest manifest = replica.base().manifest();
+        if (!manifest.name().equals(walked)) {
+            walked = manifest.name();
+            verbatimFrom = manifest.floor();
+            verbatimTo = 0;
+            for (int at = manifest.packs().size() - 1; at >= 0; at--) {
+                Pack pack = manifest.packs().get(at);
+                if (pack.isVerbatim()) {
+                    verbatimFrom = pack.nextOffset() == verbatimFrom ? pack.baseOffset() : verbatimFrom;
+                    verbatimTo = Math.max(verbatimTo, pack.nextOffset());
+                }
+            }
+        }
+    }
+
+    /** The pack in which a read from this offset begins, if that is only in the bucket. */
+    Optional<Pack> coldPackAt(long offset) {
+        List<Pack> packs = replica.base().manifest().packsAfter(offset);
+        return packs.isEmpty() || packs.get(0).isLocal() ? Optional.empty() : Optional.of(packs.get(0));
+    }
+
+    /** The base for cold work. */
+    private Base withBucket() {
+        Base held = replica.base().base().orElseThrow();
+        return new Base(replica.context().tiered(held.shelf(), replica.name().groupId()), held.manifest());
+    }
+
+    /** The base for the read thread. It throws a {@link BucketException} at a pack in the bucket. */
+    private Base withoutBucket() {
+        Base held = replica.base().base().orElseThrow();
+        return new Base(new TieredShelf(held.shelf(), replica.name().groupId(), Optional.empty()), held.manifest());
+    }
+
+    /** See {@link PartitionLog#scan}. */
+    <T> boolean read(
+            Function<Base, Chunk> read,
+            long offset,
+            Runnable onTurn,
+            Function<Chunk, Result<T>> work,
+            Consumer<Result<T>> answer,
+            Consumer<StorageException> onFault) {
+        if (replica.context().archive().isEmpty() || coldPackAt(offset).isEmpty()) {
+            return tasks.inTurn(onTurn, () -> start(read), work, answer, onFault);
+        }
+        Base base = withBucket();
+        return tasks.inColdTurn(onTurn, () -> work.apply(read.apply(base)), answer);
+    }
+
+    private Supplier<Chunk> start(Function<Base, Chunk> read) {
+        Base base = withoutBucket();
+        return ParallelExecutor.ahead(replica.context().readExecutor(), () -> read.apply(base));
+    }
+
+    /** Any thread. */
+    static Chunk chunkAt(Base base, long offset, int maxBytes, boolean committed, Sweep sweep) {
+        Set<Long> aborted = new TreeSet<>();
+        Chunk chunk = chunkOf(base, base.read(offset, maxBytes, aborted::add), sweep);
+        return committed && !aborted.isEmpty() ? chunk.without(batch -> aborted.contains(batch.baseOffset())) : chunk;
+    }
+
+    /**
+     * The chunk ends with its last batch, and not with the hole behind it. A break may lie in that hole, and a reader
+     * that names the generation of its last record would then seem to have seen records that the break has lost.
+     */
+    private static Chunk chunkOf(Base base, List<StoredBatch> batches, Sweep sweep) {
+        long next = batches.isEmpty()
+                ? base.manifest().floor()
+                : batches.get(batches.size() - 1).nextOffset();
+        return new Chunk(
+                batches,
+                new Place(next),
+                batches.stream().mapToLong(StoredBatch::sizeBytes).sum(),
+                sweep);
+    }
+
+    /** See {@link PartitionLog#scanPacked}. */
+    <T> boolean scanKey(
+            byte[] key,
+            long startOffset,
+            Runnable onTurn,
+            Function<Chunk, Result<T>> work,
+            Consumer<Result<T>> answer) {
+        walk();
+        if (verbatimTo > startOffset) {
+            Result<T> refused = new Result.Refused<>(PartitionRefusals.keysNotIndexed(replica.name()));
+            replica.context().loop().execute(() -> answer.accept(refused));
+            return true;
+        }
+        Function<Base, Chunk> find =
+                base -> chunkOf(base, base.findKey(key).stream().toList(), Sweep.NONE);
+        return tasks.inTurn(onTurn, () -> start(find), work, answer, orCold(find.andThen(work), answer));
+    }
+
+    /** See {@link Base#findOffset}. */
+    void findOffset(long appendMillis, long latestMillis, Consumer<Result<OptionalLong>> answer) {
+        search(base -> base.findOffset(appendMillis, latestMillis), answer);
+    }
+
+    /** See {@link Base#findEarlyEnd}. */
+    void findEarlyEnd(long generation, long offset, Consumer<Result<OptionalLong>> answer) {
+        search(base -> base.findEarlyEnd(generation, offset), answer);
+    }
+
+    private <T> void search(Function<Base, T> search, Consumer<Result<T>> answer) {
+        Base local = withoutBucket();
+        tasks.offload(store -> search.apply(local), answer, orCold(search.andThen(Result.Ok::new), answer));
+    }
+
+    private <T> Consumer<StorageException> orCold(Function<Base, Result<T>> search, Consumer<Result<T>> answer) {
+        Base base = withBucket();
+        return fault -> {
+            if (fault instanceof BucketException && replica.context().archive().isPresent()) {
+                tasks.searchCold(() -> search.apply(base), answer);
+            } else {
+                tasks.refuse(fault, answer);
+            }
+        };
+    }
+
+    /** Reports ask this often, and must not wait for the bucket. So the time within a cold pack is an estimate. */
+    void findAppendTime(long offset, Consumer<Optional<Long>> answer) {
+        Pack cold = coldPackAt(offset).orElse(null);
+        if (cold == null) {
+            Optional<Base> base = replica.base().base();
+            tasks.probe(
+                    store -> base.flatMap(held -> held.read(offset, 0).stream().findFirst())
+                            .map(StoredBatch::appendTimeMillis),
+                    answer);
+        } else {
+            double share = Math.max(0, offset - cold.baseOffset()) / (double) (cold.nextOffset() - cold.baseOffset());
+            answer.accept(Optional.of(
+                    cold.minAppendMillis() + (long) (share * (cold.maxAppendMillis() - cold.minAppendMillis()))));
+        }
+    }
+}
