@@ -317,3 +317,25 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="QuorateAuditEventsDropped", alertstate="firing"})
         eval_time: 61m
         exp_samples: [{ labels: '{instance="a"}', value: 1 }]
+
+  # Node a is cut off.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_archive_overdue_seconds{job="quorate", instance="a"}', values: 60+60x180 }
+      - { series: 'quorate_registry_leader_id{job="quorate", instance="a"}', values: 0x180 }
+      - { series: 'quorate_archive_overdue_seconds{job="quorate", instance="b"}', values: 0x59 60+60x120 }
+      - { series: 'quorate_registry_leader_id{job="quorate", instance="b"}', values: 2x180 }
+    alert_rule_test: [{ alertname: QuorateArchiveInTrouble, eval_time: 64m, exp_alerts: [] }]
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="QuorateArchiveInTrouble", alertstate="firing"})
+        eval_time: 66m
+        exp_samples: [{ labels: '{job="quorate"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_archive_trouble{job="quorate", instance="a", kind="MISSING"}', values: 0x59 1x120 }
+    alert_rule_test: [{ alertname: QuorateArchiveInTrouble, eval_time: 64m, exp_alerts: [] }]
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="QuorateArchiveInTrouble", alertstate="firing"})
+        eval_time: 66m
+        exp_samples: [{ labels: '{job="quorate"}', value: 1 }]

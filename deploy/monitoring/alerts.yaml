@@ -137,6 +137,18 @@ groups:
           runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-compacted-topic-does-not-shrink
           console: /console/#/topics/{{ $labels.topic }}
 
+      # A node that is cut off hears of no receipt, so only nodes that hear the registry's leader count.
+      - alert: QuorateArchiveInTrouble
+        expr: >-
+          max by (job) (quorate_archive_overdue_seconds and quorate_registry_leader_id > 0) > 0
+          or max by (job) (quorate_archive_trouble) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The backup of {{ $labels.job }} is late, or a node has trouble with the archive.
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#the-backup-is-late
+          console: /console/
+
   - name: quorate-speed
     rules:
       # Raise the threshold if a job's checkpoints are further apart.

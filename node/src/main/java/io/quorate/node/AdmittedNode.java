@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.node.cluster.archive.ArchiveWatch;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.NodeRuntime.Seams;
@@ -120,6 +121,7 @@ final class AdmittedNode {
     private final Scrubber scrubber;
     private final Questions questions;
     private final Optional<ClusterArchive> archive;
+    private final Optional<ArchiveWatch> archiveWatch;
     private final Transactions transactions;
     private final ConsumerGroups groups;
     private final MissingLogs missingLogs;
@@ -291,6 +293,7 @@ final class AdmittedNode {
                 host.replicas(),
                 questions(),
                 seams.prng()));
+        archiveWatch = archive.map(part -> new ArchiveWatch(part, metadata(), host.replicas().reports()));
         transactions = new Transactions(
                 settings.clientAddress(),
                 settings.transactions(),
@@ -329,7 +332,8 @@ final class AdmittedNode {
                 time,
                 guard::absence,
                 security::view,
-                warnings);
+                warnings,
+                archiveWatch);
         router = new RequestRouter(
                 loop,
                 settings.clusterId(),
@@ -485,6 +489,7 @@ final class AdmittedNode {
             all.housekeep();
             groups.housekeep();
             archive.ifPresent(ClusterArchive::housekeep);
+            archiveWatch.ifPresent(ArchiveWatch::look);
             if (earlier.isRegistryCurrent()) {
                 missingLogs.check(registry());
             }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.node.cluster.archive.ArchiveWatch;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeWarnings;
@@ -54,6 +55,7 @@ final class ClusterDescription {
     private final Function<NodeId, Optional<Absence>> absences;
     private final Supplier<ClusterView.SecurityView> security;
     private final NodeWarnings warnings;
+    private final Optional<ArchiveWatch> archive;
 
     private int leaderless;
     private Topology.@Nullable Version leaderlessAt;
@@ -71,7 +73,8 @@ final class ClusterDescription {
             ClusterClock time,
             Function<NodeId, Optional<Absence>> absences,
             Supplier<ClusterView.SecurityView> security,
-            NodeWarnings warnings) {
+            NodeWarnings warnings,
+            Optional<ArchiveWatch> archive) {
         this.settings = settings;
         this.metadata = metadata;
         this.replicas = replicas;
@@ -84,6 +87,7 @@ final class ClusterDescription {
         this.absences = absences;
         this.security = security;
         this.warnings = warnings;
+        this.archive = archive;
     }
 
     Topology topology() {
@@ -191,7 +195,8 @@ final class ClusterDescription {
                 security.get(),
                 Stream.of(warnings.all().stream(), missingKafkaPorts(nodes).stream(), drains(nodes))
                         .flatMap(Function.identity())
-                        .toList());
+                        .toList(),
+                archive.map(ArchiveWatch::status));
     }
 
     private Stream<String> drains(List<ClusterView.NodeView> nodes) {

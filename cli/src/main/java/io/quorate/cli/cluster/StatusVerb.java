@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.cluster;
 
+import io.quorate.cli.output.TextBytes;
+import io.quorate.node.cluster.diagnosis.ArchiveDiagnosis;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
@@ -61,9 +63,24 @@ public final class StatusVerb extends ClientVerb {
             SecurityWarnings.print(terminal(), withRisks(warnings, cluster, zones));
             zones.filter(known -> known.findings().isEmpty())
                     .ifPresent(known -> terminal().say(known.sentence()));
+            cluster.archive().ifPresent(this::print);
             terminal().say(health.sentence());
         }
         return health.level() == Health.Level.HEALTHY ? ExitCode.OK : ExitCode.UNHEALTHY;
+    }
+
+    private void print(ArchiveDiagnosis archive) {
+        texts(archive, Finding.Severity.INFO).forEach(note -> terminal().say(TextBytes.printable(note)));
+        if (!archive.isOverdue()) {
+            terminal().say(TextBytes.printable(archive.sentence()));
+        }
+    }
+
+    private static List<String> texts(ArchiveDiagnosis archive, Finding.Severity severity) {
+        return archive.findings().stream()
+                .filter(finding -> finding.severity() == severity)
+                .map(finding -> finding.sentence() + "; " + finding.next())
+                .toList();
     }
 
     /** Keeps no answer, because those of a large cluster fill half of the heap. */
@@ -94,6 +111,7 @@ public final class StatusVerb extends ClientVerb {
         Optional<ZoneDiagnosis> zones = ZoneDiagnosis.of(cluster);
         Map<String, Object> json = json(cluster, Health.of(cluster));
         zones.ifPresent(known -> json.putAll(json(known)));
+        cluster.archive().ifPresent(archive -> json.put("archive", json(archive)));
         json.put("warnings", withRisks(warningsOfNodes, cluster, zones));
         return Json.write(json);
     }
@@ -101,6 +119,7 @@ public final class StatusVerb extends ClientVerb {
     private static List<String> withRisks(
             List<String> warningsOfNodes, ClusterSnapshot cluster, Optional<ZoneDiagnosis> zones) {
         List<String> warnings = new ArrayList<>(warningsOfNodes);
+        cluster.archive().ifPresent(archive -> warnings.addAll(texts(archive, Finding.Severity.WARNING)));
         SingleCopies.warning(cluster).ifPresent(warnings::add);
         zones.ifPresent(known -> known.findings().forEach(risk -> warnings.add(risk.sentence() + "; " + risk.next())));
         return warnings;
@@ -258,6 +277,21 @@ public final class StatusVerb extends ClientVerb {
                 "zones", zones,
                 "anyZoneMayFail", diagnosis.anyMayFail(),
                 "zoneSentence", diagnosis.sentence());
+    }
+
+    private static Map<String, Object> json(ArchiveDiagnosis archive) {
+        List<Object> nodes = new ArrayList<>();
+        archive.byNode().forEach((id, node) -> nodes.add(Json.object(
+                "nodeId", id,
+                "trouble", node.hasTrouble() ? ArchiveDiagnosis.nameOf(node.getTrouble().getKind()) : null,
+                "fullInMs", node.hasFullInMs() ? node.getFullInMs() : null)));
+        return Json.object(
+                "url", archive.newest().getUrl(),
+                "folder", archive.newest().getFolder(),
+                "untilMs", archive.newest().getUntilMs(),
+                "overdue", archive.isOverdue(),
+                "nodes", nodes,
+                "notes", texts(archive, Finding.Severity.INFO));
     }
 
     private static Map<String, Object> json(ClusterSnapshot.DiskView disk) {

@@ -1,7 +1,7 @@
 // The first screen: how the cluster is, what to do about it, and its load, nodes and latest events.
 import {connection} from '../core/api.js';
 import {quorate} from '../core/commands.js';
-import {about, ago, bytes, capital, clock, count, duration, nodeList, plural, sentence} from '../core/format.js';
+import {about, ago, bytes, capital, clock, count, duration, moment, nodeList, plural, sentence} from '../core/format.js';
 import {html, nothing, svg} from '../core/html.js';
 import {clusterEvents, clusterStatus, mayInspect, now} from '../core/live.js';
 import {query} from '../core/query.js';
@@ -64,9 +64,14 @@ function verdict(cluster, unansweredMs) {
         ${moving > 0 ? html`<div><dt>Moving</dt><dd><a href=${partitions}>${count(moving)}</a></dd></div>` : nothing}
         <div><dt>Under-replicated</dt><dd><a class=${underReplicated > 0 ? 'warn' : ''} href=${partitions}>${count(underReplicated)}</a></dd></div>
         <div><dt>Unavailable</dt><dd><a class=${unavailable > 0 ? 'bad' : ''} href=${partitions}>${count(unavailable)}</a></dd></div>
+        ${cluster.archive ? archived(cluster.archive) : nothing}
       </dl>
     </div>`;
 }
+
+/** @param {Api['ArchiveSummary']} archive */
+const archived = ({url, untilMs, overdue}) =>
+  html`<div title=${url}><dt>Archived until</dt><dd><span class=${overdue ? 'warn' : ''}>${untilMs === '0' ? 'not yet' : moment(untilMs)}</span></dd></div>`;
 
 /** @param {Api['Figures'] | undefined} present @param {number} [nodeId] absent for the whole cluster */
 export function loadPanel(present, nodeId) {

@@ -13,10 +13,10 @@ export const kinds = (...names) => names.map(name => /** @type {const} */ (`EVEN
 
 /** The kinds that an operator looks for. The others are the steps of an election, and routine. @type {[import('./parts.js').Tone, Kind[]][]} */
 const TONES = [
-  ['bad', kinds('REPLICA_FAILED', 'REPLICA_QUARANTINED', 'LOSS_ACCEPTED', 'DISK_STALLED', 'DISK_FULL', 'DIRECTORY_OUTDATED', 'SECOND_PROCESS')],
-  ['warn', kinds('PEER_DISCONNECTED', 'NODE_STOPPING', 'LOG_TRUNCATED', 'LOG_SET_ASIDE', 'DISK_LOW', 'CLOCK_DIFFERS', 'CLOCKS_LEAPT', 'FOLLOWER_LAGS', 'EVENTS_DROPPED')],
-  ['ok', kinds('NODE_STARTED', 'PEER_CONNECTED', 'REPLICA_REPAIRED', 'DISK_ANSWERS', 'DISK_HAS_ROOM', 'CLOCK_AGREES', 'CLOCKS_STEADY', 'FOLLOWER_CAUGHT_UP')],
-  ['info', kinds('BECAME_LEADER', 'TOPIC_DELETED')],
+  ['bad', kinds('REPLICA_FAILED', 'REPLICA_QUARANTINED', 'LOSS_ACCEPTED', 'DISK_STALLED', 'DISK_FULL', 'DIRECTORY_OUTDATED', 'SECOND_PROCESS', 'ARCHIVE_GAP')],
+  ['warn', kinds('PEER_DISCONNECTED', 'NODE_STOPPING', 'LOG_TRUNCATED', 'LOG_SET_ASIDE', 'DISK_LOW', 'CLOCK_DIFFERS', 'CLOCKS_LEAPT', 'FOLLOWER_LAGS', 'EVENTS_DROPPED', 'ARCHIVE_FAILS')],
+  ['ok', kinds('NODE_STARTED', 'PEER_CONNECTED', 'REPLICA_REPAIRED', 'DISK_ANSWERS', 'DISK_HAS_ROOM', 'CLOCK_AGREES', 'CLOCKS_STEADY', 'FOLLOWER_CAUGHT_UP', 'ARCHIVE_WORKS')],
+  ['info', kinds('BECAME_LEADER', 'TOPIC_DELETED', 'ARCHIVE_BEGUN')],
 ];
 
 export const NOTABLE = TONES.flatMap(([, all]) => all);

@@ -14,6 +14,7 @@ import java.util.OptionalLong;
  * @param internalTopics the topics that the cluster keeps for itself; they are not among {@code topics}
  * @param security how the reporting node is protected
  * @param warnings the {@link NodeWarnings} of the reporting node
+ * @param archive empty if the reporting node has none, or is not admitted
  */
 public record ClusterView(
         String clusterId,
@@ -29,7 +30,8 @@ public record ClusterView(
         Optional<ClockView> clock,
         List<TopicView> internalTopics,
         SecurityView security,
-        List<String> warnings) {
+        List<String> warnings,
+        Optional<ArchiveStatus> archive) {
     public ClusterView {
         nodes = List.copyOf(nodes);
         topics = List.copyOf(topics);
@@ -38,7 +40,7 @@ public record ClusterView(
         warnings = List.copyOf(warnings);
     }
 
-    /** Creates a view without warnings. */
+    /** Creates a view without warnings and archive. */
     public ClusterView(
             String clusterId,
             int nodeId,
@@ -67,7 +69,8 @@ public record ClusterView(
                 clock,
                 internalTopics,
                 security,
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     /** Creates the view of an open node without internal topics. */
@@ -140,7 +143,8 @@ public record ClusterView(
                 clock,
                 internalTopics,
                 otherSecurity,
-                otherWarnings);
+                otherWarnings,
+                archive);
     }
 
     /**

@@ -76,6 +76,14 @@ public enum EventKind {
     GROUP_DELETED(83),
     /** A consumer group was deleted, because it was not used for a long time. */
     GROUP_EXPIRED(84),
+
+    /** The cluster has begun a new folder in its archive. */
+    ARCHIVE_BEGUN(90),
+    /** Entries were deleted before they were archived, so their times cannot be restored. */
+    ARCHIVE_GAP(91),
+    /** The node has trouble with the archive. */
+    ARCHIVE_FAILS(92),
+    ARCHIVE_WORKS(93),
     /** So many events happened at once that some were not recorded. */
     EVENTS_DROPPED(60);
 

@@ -141,6 +141,9 @@ public final class ClusterArchive {
 
     /** Call it when the registry has applied entries. */
     public void onRegistryChanged() {
+        // A node that leads nothing is not asked again, so only a later receipt can end its trouble.
+        trouble = trouble.filter(
+                known -> known.sinceMillis() >= metadata.registry().archive().getUntilMs());
         if (leading().isEmpty()
                 && !stopped
                 && metadata.replica().isReadyLeader()

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.archive;
 
+import io.quorate.node.api.NodeEvent;
+import io.quorate.node.api.EventKind;
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchiveRound;
 import io.quorate.internal.v1.StoredArchive;
@@ -166,10 +168,16 @@ final class Receipts {
                             .setFolder(prng.nextLong() | 1)
                             .setClusterId(node.clusterId())
                             .setUrl(setup.bucket().url()),
-                    this::succeed);
+                    this::onFolderNamed);
         } else if (now() >= checkDueMillis) {
             check();
         }
+    }
+
+    private void onFolderNamed() {
+        String folder = BucketShelf.nameOf(state().getFolder()) + " in " + state().getUrl();
+        context.observer().onGroupEvent(NodeEvent.NO_GROUP, EventKind.ARCHIVE_BEGUN, folder);
+        succeed();
     }
 
     private void answerFlushes() {

@@ -43,6 +43,9 @@ public final class ClusterDiagnosis {
         groups.addAll(cluster.partitions());
         addGroups(groups);
         addReplicas(groups, maxReplicas);
+        cluster.archive()
+                .flatMap(ArchiveDiagnosis::overdue)
+                .ifPresent(late -> problems.add(new Problem(late, 0, List.of())));
     }
 
     /** Those of the nodes come first. A sentence that has its remedy in it has no further one. */

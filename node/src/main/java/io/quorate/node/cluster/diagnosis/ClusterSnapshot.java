@@ -35,6 +35,7 @@ import java.util.stream.Stream;
  * @param metadata   the group that keeps the registry of topics
  * @param partitions by topic and number
  * @param upgrade    the progress of an upgrade to a newer release
+ * @param archive    empty if no node has one
  */
 public record ClusterSnapshot(
         String clusterId,
@@ -42,7 +43,8 @@ public record ClusterSnapshot(
         List<NodeView> nodes,
         GroupView metadata,
         List<GroupView> partitions,
-        Upgrade upgrade) {
+        Upgrade upgrade,
+        Optional<ArchiveDiagnosis> archive) {
 
     /** The state of a node, as seen from here and by its peers. */
     public enum State {
@@ -244,7 +246,7 @@ public record ClusterSnapshot(
     }
 
     public ClusterSnapshot withPartitions(List<GroupView> others) {
-        return new ClusterSnapshot(clusterId, version, nodes, metadata, others, upgrade);
+        return new ClusterSnapshot(clusterId, version, nodes, metadata, others, upgrade, archive);
     }
 
     /** The topics of users, and the internal ones, whose partitions need leaders and replicas too. */
@@ -346,7 +348,8 @@ public record ClusterSnapshot(
                     nodes(partitions),
                     metadata,
                     partitions,
-                    Upgrade.of(answers));
+                    Upgrade.of(answers),
+ ArchiveDiagnosis.of(answers));
         }
 
         /** All nodes of a small cluster, even those that still wait for their vote. Else the newest log names them. */

@@ -80,6 +80,10 @@ public final class EventText {
             case EVENT_KIND_GROUP_RESET -> "reset a group" + why;
             case EVENT_KIND_GROUP_DELETED -> "deleted a group" + why;
             case EVENT_KIND_GROUP_EXPIRED -> "let a group expire" + why;
+            case EVENT_KIND_ARCHIVE_BEGUN -> "began a new folder in the archive" + why;
+            case EVENT_KIND_ARCHIVE_GAP -> "left a gap in the archive" + why;
+            case EVENT_KIND_ARCHIVE_FAILS -> "had trouble with the archive" + why;
+            case EVENT_KIND_ARCHIVE_WORKS -> "had no trouble with the archive any more";
             case EVENT_KIND_EVENTS_DROPPED -> "did not record everything" + why;
             case EVENT_KIND_RAFT, EVENT_KIND_UNSPECIFIED, UNRECOGNIZED -> "reported" + why;
         };

@@ -71,6 +71,15 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         RECORDS_NOT_COMPACTABLE,
         /** Records wait behind a transaction that has been open for some seconds. */
         TRANSACTION_OPEN,
+        /** The next receipt is overdue. */
+        ARCHIVE_LATE,
+        ARCHIVE_TROUBLE,
+        /** Only some nodes have an {@code archive.url}. */
+        ARCHIVE_NOT_SET,
+        ARCHIVE_FILLS_DISKS,
+        /** A restored cluster or a fork still reads packs from the folder of its source. */
+        ARCHIVE_INHERITED,
+        ARCHIVE_FOLDER_UNUSED,
         REGISTRY_WITHOUT_LEADER,
         REQUESTS_REFUSED,
         CLOCK_DIFFERS,

@@ -72,6 +72,10 @@ final class StatusReport {
         Optional<String> doubt =
                 round.withoutTopics().map(peer -> "; " + OUTDATED + ": ask node " + peer + ", which knows more");
         tally.zones.ifPresent(zones -> addZones(zones, doubt.isPresent()));
+        cluster.archive().ifPresent(archive -> status.getArchiveBuilder()
+                .setUrl(archive.newest().getUrl())
+                .setUntilMs(archive.newest().getUntilMs())
+                .setOverdue(archive.isOverdue()));
         return status.setClusterId(cluster.clusterId())
                 .setHealth(io.quorate.v1.Health.valueOf("HEALTH_" + health.level()))
                 .setSentence(health.sentence() + doubt.orElse(""))
@@ -126,6 +130,8 @@ final class StatusReport {
         }
         ClusterDiagnosis.warnings(views.values())
                 .forEach(text -> all.add(note(Cause.NODE_WARNING, Severity.WARNING, text)));
+        cluster.archive().ifPresent(archive -> archive.findings()
+                .forEach(finding -> all.add(DiagnosisCodec.toProto(finding).build())));
         tally.singleCopies.ifPresent(text -> all.add(note(Cause.SINGLE_COPY, Severity.WARNING, text)));
         tally.zones.ifPresent(zones -> zones.findings()
                 .forEach(finding -> all.add(DiagnosisCodec.toProto(finding).build())));

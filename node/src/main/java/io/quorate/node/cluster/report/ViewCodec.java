@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.report;
 
+import io.quorate.v1.FormerFolder;
+import io.quorate.v1.ArchiveTroubleKind;
+import io.quorate.v1.ArchiveProgress;
+import io.quorate.node.api.ArchiveStatus;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.ClockView;
 import io.quorate.node.api.ClusterView.DiskView;
@@ -53,6 +57,7 @@ public final class ViewCodec {
                 .setMaxBatchBytes(view.maxBatchBytes())
                 .setFeatureLevel(view.featureLevel());
         view.clock().ifPresent(clock -> response.setClock(toProto(clock)));
+        view.archive().ifPresent(archive -> response.setArchive(toProto(archive)));
         view.nodes().forEach(node -> response.addNodes(toProto(node)));
         view.topics().forEach(topic -> response.addTopics(toProto(topic)));
         view.internalTopics().forEach(topic -> response.addInternalTopics(toProto(topic)));
@@ -146,6 +151,30 @@ public final class ViewCodec {
         view.mode().map(AccessMessages::toProto).ifPresent(security::setMode);
         ports.certificateExpiresMillis().ifPresent(security::setCertificateExpiresMs);
         return security.build();
+    }
+
+    private static ArchiveProgress toProto(ArchiveStatus status) {
+        ArchiveProgress.Builder archive = ArchiveProgress.newBuilder()
+                .setUrl(status.url())
+                .setFolder(status.folder())
+                .setUntilMs(status.untilMillis())
+                .setOverdueMs(status.overdueMillis())
+                .addAllAwaited(status.awaited())
+                .setAwaitedTotal(status.awaitedCount())
+                .setInheritingReplicas(status.inheritingReplicas())
+                .setUnknownReplicas(status.unknownReplicas())
+                .addAllFormers(status.formers().stream().map(former -> FormerFolder.newBuilder()
+                        .setFolder(former.folder())
+                        .setOwn(former.isOwn())
+                        .setWritten(former.isWritten())
+                        .setUntilMs(former.untilMillis())
+                        .setExpiresMs(former.expiresMillis()).build()).toList());
+        status.fullInMillis().ifPresent(archive::setFullInMs);
+        status.trouble().ifPresent(trouble -> archive.getTroubleBuilder()
+                .setKind(ArchiveTroubleKind.valueOf("ARCHIVE_TROUBLE_KIND_" + trouble.kind()))
+                .setMessage(trouble.message())
+                .setSinceMs(trouble.sinceMillis()));
+        return archive.build();
     }
 
     private static Clock toProto(ClockView view) {

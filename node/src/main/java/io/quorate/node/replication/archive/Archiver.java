@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.archive;
 
+import io.quorate.node.api.EventKind;
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
@@ -295,11 +296,10 @@ final class Archiver {
 
     private void use(ArchiveManifest next) {
         if (next.wholeSinceMillis() != manifest.wholeSinceMillis() && archivedIndex > 0) {
-            LOG.warn(
-                    "{}: the entries from {} to {} were deleted before they were archived; their times cannot be restored",
-                    replica.name(),
-                    archivedIndex + 1,
-                    next.snapshotIndex());
+            String gap = "the entries from " + (archivedIndex + 1) + " to " + next.snapshotIndex()
+                    + " were deleted before they were archived; their times cannot be restored";
+            LOG.warn("{}: {}", replica.name(), gap);
+            replica.context().observer().onGroupEvent(replica.name().groupId(), EventKind.ARCHIVE_GAP, gap);
         }
         tailPacks = next.snapshotIndex() > manifest.snapshotIndex() ? 0 : tailPacks;
         archivedIndex = Math.max(archivedIndex, next.snapshotIndex());

@@ -121,7 +121,7 @@ public interface ReplicaObserver {
     /** The replica cannot continue, for example because its disk failed or its log cannot be opened. */
     default void onFailed(long groupId, Throwable cause) {}
 
-    /** A coordinator on this node has applied a change of a consumer group that operators may want to know of. */
+    /** A coordinator or the archive has an event for operators. */
     default void onGroupEvent(long groupId, EventKind kind, String detail) {}
 
     /** A coordinator on this node has acknowledged a commit with this many offsets. */

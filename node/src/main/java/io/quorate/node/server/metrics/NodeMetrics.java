@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server.metrics;
 
+import io.quorate.node.server.metrics.CountedBucket.Call;
+import io.quorate.node.replication.bucket.Bucket;
 import static java.util.Objects.requireNonNull;
 
 import io.prometheus.metrics.core.datapoints.CounterDataPoint;
@@ -205,6 +207,24 @@ public final class NodeMetrics implements ReplicaObserver {
     public void countSpans(LongSupplier exported, LongSupplier dropped) {
         exportedSpans = exported;
         droppedSpans = dropped;
+    }
+
+    /** Returns the same bucket with counters. Call it at most once. */
+    public Bucket counted(Bucket bucket) {
+        return new CountedBucket(
+                bucket,
+                counterBy(
+                        "quorate_archive_calls_total",
+                        "Calls of this node to the bucket. A store bills a large upload or a long list as several requests.",
+                        "call",
+                        Call.values()),
+                counterBy("quorate_archive_failures_total", "Calls to the bucket that have failed.", "call", Call.values()),
+                counterBy(
+                        "quorate_archive_bytes_total",
+                        "Bytes that this node has sent to the bucket, or fetched from it.",
+                        "call",
+                        Call.PUT,
+                        Call.GET));
     }
 
     private Counter counter(String name, String help) {

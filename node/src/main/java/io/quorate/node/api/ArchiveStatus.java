@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.api;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * The archive as one node sees it. The fields match quorate.v1.ArchiveProgress, which explains them.
+ *
+ * @param awaited only the first few names
+ */
+public record ArchiveStatus(
+        String url,
+        String folder,
+        long untilMillis,
+        long overdueMillis,
+        Optional<ArchiveTrouble> trouble,
+        List<String> awaited,
+        int awaitedCount,
+        OptionalLong fullInMillis,
+        int inheritingReplicas,
+        int unknownReplicas,
+        List<Former> formers) {
+    /** A folder of an earlier life, or of a fork's source, that is still in the bucket. */
+    public record Former(String folder, boolean isOwn, boolean isWritten, long untilMillis, long expiresMillis) {}
+}
