@@ -39,8 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class MonitoringLiveTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
-    private static final Map<String, String> SETTINGS =
-            Map.of("QUORATE_LOG_FORMAT", "json", "QUORATE_LOG_RETENTION_CHECK_INTERVAL_MS", "500");
     private static final Pattern METRIC = Pattern.compile("\\b(up|(quorate|process|jvm)_\\w+)\\b(\\{[^}]*})?");
     private static final Pattern LABEL_VALUES = Pattern.compile("label_values\\((.*), (\\w+)\\)");
 
@@ -52,8 +50,17 @@ class MonitoringLiveTest {
 
     @Test
     @DisplayName("has data for each panel and alert, and raises the right alerts as the nodes are killed one by one")
-    void outage(@TempDir Path directory) throws Exception {
-        try (LiveCluster nodes = LiveCluster.startWithHttp(directory, 3, SETTINGS);
+    void outage(@TempDir Path directory, @TempDir Path archive) throws Exception {
+        Map<String, String> settings = Map.of(
+                "QUORATE_LOG_FORMAT",
+                "json",
+                "QUORATE_LOG_RETENTION_CHECK_INTERVAL_MS",
+                "500",
+                "QUORATE_ARCHIVE_URL",
+                archive.toString(),
+                "QUORATE_ARCHIVE_INTERVAL_MS",
+                "2000");
+        try (LiveCluster nodes = LiveCluster.startWithHttp(directory, 3, settings);
                 Prometheus scraper = new Prometheus(
                         directory,
                         nodes.nodes().stream()
@@ -87,6 +94,7 @@ class MonitoringLiveTest {
                 Await.until("the group reads", LIMIT, () -> !member.poll(LIMIT).isEmpty());
                 member.commit();
                 awaitData("sum(up) == 3 and count(rate(quorate_leaderships_total[1m])) == 3");
+                awaitData("quorate_archive_until_timestamp_seconds > 0");
                 awaitAlerts();
 
                 var before = cluster.awaitLeader(client, "orders", 0, 1);

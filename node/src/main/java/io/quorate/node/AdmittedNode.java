@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.node.cluster.archive.ArchiveWatch;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.NodeRuntime.Seams;
@@ -13,6 +12,7 @@ import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.OwnStamps;
 import io.quorate.node.cluster.admission.PeerGuard;
+import io.quorate.node.cluster.archive.ArchiveWatch;
 import io.quorate.node.cluster.archive.ClusterArchive;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.routing.ConsumerGroups;
@@ -293,7 +293,8 @@ final class AdmittedNode {
                 host.replicas(),
                 questions(),
                 seams.prng()));
-        archiveWatch = archive.map(part -> new ArchiveWatch(part, metadata(), host.replicas().reports()));
+        archiveWatch = archive.map(
+                part -> new ArchiveWatch(part, metadata(), host.replicas().reports()));
         transactions = new Transactions(
                 settings.clientAddress(),
                 settings.transactions(),

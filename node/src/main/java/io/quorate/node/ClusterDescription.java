@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import io.quorate.node.cluster.archive.ArchiveWatch;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeWarnings;
@@ -10,6 +9,7 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.admission.Absence;
+import io.quorate.node.cluster.archive.ArchiveWatch;
 import io.quorate.node.cluster.events.FollowerLag;
 import io.quorate.node.cluster.leaders.Leaders;
 import io.quorate.node.cluster.metadata.Change;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.cluster;
 
-import io.quorate.cli.output.TextBytes;
-import io.quorate.node.cluster.diagnosis.ArchiveDiagnosis;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
@@ -10,6 +8,8 @@ import io.quorate.cli.output.Json;
 import io.quorate.cli.output.OutputFormat;
 import io.quorate.cli.output.Table;
 import io.quorate.cli.output.TableOutput;
+import io.quorate.cli.output.TextBytes;
+import io.quorate.node.cluster.diagnosis.ArchiveDiagnosis;
 import io.quorate.node.cluster.diagnosis.Builds;
 import io.quorate.node.cluster.diagnosis.ClockText;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
@@ -281,10 +281,15 @@ public final class StatusVerb extends ClientVerb {
 
     private static Map<String, Object> json(ArchiveDiagnosis archive) {
         List<Object> nodes = new ArrayList<>();
-        archive.byNode().forEach((id, node) -> nodes.add(Json.object(
-                "nodeId", id,
-                "trouble", node.hasTrouble() ? ArchiveDiagnosis.nameOf(node.getTrouble().getKind()) : null,
-                "fullInMs", node.hasFullInMs() ? node.getFullInMs() : null)));
+        archive.byNode()
+                .forEach((id, node) -> nodes.add(Json.object(
+                        "nodeId", id,
+                        "trouble",
+                                node.hasTrouble()
+                                        ? ArchiveDiagnosis.nameOf(
+                                                node.getTrouble().getKind())
+                                        : null,
+                        "fullInMs", node.hasFullInMs() ? node.getFullInMs() : null)));
         return Json.object(
                 "url", archive.newest().getUrl(),
                 "folder", archive.newest().getFolder(),

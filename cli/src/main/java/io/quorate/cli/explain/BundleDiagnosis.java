@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.explain;
 
-import java.util.stream.Stream;
 import io.quorate.cli.bundle.Bundle;
 import io.quorate.cli.bundle.Part;
 import io.quorate.cli.output.Json;
@@ -25,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Gives the answers in a support bundle to the diagnosis that also serves a live cluster. */
 public final class BundleDiagnosis {
@@ -51,8 +51,9 @@ public final class BundleDiagnosis {
     /** Explains the cluster, and then the first partitions about which its status has a remark, outages first. */
     public List<Explanation> ofCluster() {
         ClusterDiagnosis cluster = new ClusterDiagnosis(evidence.cluster(), MAX_PARTITIONS);
-        List<Finding> findings = Stream.concat(cluster.problems().stream()
-                .map(ClusterDiagnosis.Problem::finding), evidence.cluster().archive().stream().flatMap(archive -> archive.findings().stream()))
+        List<Finding> findings = Stream.concat(
+                        cluster.problems().stream().map(ClusterDiagnosis.Problem::finding),
+                        evidence.cluster().archive().stream().flatMap(archive -> archive.findings().stream()))
                 .sorted(Comparator.comparing(Finding::severity).reversed())
                 .toList();
         List<Explanation> all = new ArrayList<>();

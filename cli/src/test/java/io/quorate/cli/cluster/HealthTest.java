@@ -14,6 +14,7 @@ import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.State;
 import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.diagnosis.SingleCopies;
+import io.quorate.v1.ArchiveTroubleKind;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;
@@ -325,6 +326,28 @@ class HealthTest {
                         + "\"replicas\":[1,2,3],\"live\":[1,2],\"underReplicated\":true,\"moving\":\"\",\"failures\":[],\"quarantined\":[],"
                         + "\"highWatermark\":10}],\"featureLevel\":0,\"upgrade\":\"\",\"builds\":\"\"}",
                 Json.write(StatusVerb.json(cluster, Health.of(cluster))));
+    }
+
+    @Test
+    @DisplayName("give programs the time of the last receipt and each node's trouble with the archive")
+    void archive() {
+        DescribeClusterResponse.Builder answer = answer(1, Set.of(1, 2, 3), 1, 4, 10).toBuilder();
+        answer.getArchiveBuilder()
+                .setUrl("/backup")
+                .setFolder("f/")
+                .setUntilMs(5_000)
+                .setFullInMs(180_000)
+                .getTroubleBuilder()
+                .setKind(ArchiveTroubleKind.ARCHIVE_TROUBLE_KIND_FULL);
+
+        String json = StatusVerb.document(ClusterSnapshot.of(List.of(answer.build())), List.of());
+
+        assertTrue(
+                json.contains("\"archive\":{\"url\":\"/backup\",\"folder\":\"f/\",\"untilMs\":5000,\"overdue\":false,"
+                        + "\"nodes\":[{\"nodeId\":1,\"trouble\":\"full\",\"fullInMs\":180000}],\"notes\":[]},"
+                        + "\"warnings\":[\"the archive /backup is full"),
+                json);
+        assertTrue(json.contains("the disk of node 1 is full in 3 min"), json);
     }
 
     /** The answer with feature levels: that in use, and the level that each node supports. */

@@ -14,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -38,10 +39,12 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
             "quorate_feature_level",
             "quorate_disk_free_bytes");
 
-    static NodeAnswers ask() {
+    /** @param archive an empty directory */
+    static NodeAnswers ask(Path archive) {
         // A node looks at its free space only if it has a limit for it.
         TestClusterConfig config = TestClusterConfig.ofNodes(3)
                 .withHttp()
+                .withSetting("archive.url", archive.toString())
                 .withSetting("disk.low_free_bytes", "1")
                 .withSetting("disk.critical_free_bytes", "1");
         HttpClient http = HttpClient.newHttpClient();

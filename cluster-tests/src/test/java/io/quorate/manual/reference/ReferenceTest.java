@@ -23,6 +23,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Compares the generated regions of docs/reference with the code. With {@code -Dreference.write=true}, it first rewrites
@@ -39,6 +40,9 @@ class ReferenceTest {
 
     /** The source of each region, by its name. */
     private static final Map<String, Supplier<String>> REGIONS = new TreeMap<>();
+
+    @TempDir
+    static Path archive;
 
     private static Commands commands;
     private static NodeAnswers node;
@@ -81,7 +85,7 @@ class ReferenceTest {
     /** Starts the nodes only when a chosen page needs them. */
     private static NodeAnswers node() {
         if (node == null) {
-            node = NodeAnswers.ask();
+            node = NodeAnswers.ask(archive);
         }
         return node;
     }

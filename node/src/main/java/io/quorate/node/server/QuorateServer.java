@@ -279,7 +279,11 @@ public final class QuorateServer implements AutoCloseable {
     private void open(UnaryOperator<NodeRuntime.Seams> wrap) {
         archive = options.configuration()
                 .flatMap(ArchiveConfig::of)
-                .map(config -> new NodeArchive(config, "quorate-" + settings.nodeId() + "-", this::fail));
+                .map(config -> new NodeArchive(
+                        config,
+                        "quorate-" + settings.nodeId() + "-",
+                        bucket -> metrics.map(all -> all.counted(bucket)).orElse(bucket),
+                        this::fail));
         tracing = options.configuration()
                 .flatMap(TracesConfig::of)
                 .map(config -> new Tracing(config, settings, loop.clock()));

@@ -110,7 +110,10 @@ class ArchiveExplainedTest {
 
         String text = await(Cause.ARCHIVE_TROUBLE);
 
-        assertHas("memory://first " + cause + ", as seen by node " + cluster.metadataLeader().id().value(), text);
+        assertHas(
+                "memory://first " + cause + ", as seen by node "
+                        + cluster.metadataLeader().id().value(),
+                text);
         assertHas("the test has made the bucket fail", text);
         assertHas(cure, text);
         assertEquals(Health.Level.HEALTHY, health().level());
@@ -123,7 +126,10 @@ class ArchiveExplainedTest {
         cluster.run(LATE_MILLIS);
 
         assertEquals(Health.Level.DEGRADED, health().level());
-        assertHas("the backup is late: it ends at " + CompactionDiagnosis.time(archived.state().getUntilMs()), health().sentence());
+        assertHas(
+                "the backup is late: it ends at "
+                        + CompactionDiagnosis.time(archived.state().getUntilMs()),
+                health().sentence());
         assertEquals(List.of(), events(EventKind.ARCHIVE_WORKS));
 
         bucket.trouble = null;
@@ -133,7 +139,9 @@ class ArchiveExplainedTest {
         assertEquals(Health.Level.HEALTHY, health().level());
         assertEquals(List.of(), findings());
         assertFalse(events(EventKind.ARCHIVE_FAILS).isEmpty());
-        assertEquals(events(EventKind.ARCHIVE_FAILS).size(), events(EventKind.ARCHIVE_WORKS).size());
+        assertEquals(
+                events(EventKind.ARCHIVE_FAILS).size(),
+                events(EventKind.ARCHIVE_WORKS).size());
     }
 
     @Test
@@ -181,7 +189,12 @@ class ArchiveExplainedTest {
     @Test
     @DisplayName("names the partition for which a late backup waits, if no node has trouble with the bucket")
     void awaited() {
-        int lone = cluster.create("lone", 1, 1, 0).value().partitions().get(0).replicas().get(0);
+        int lone = cluster.create("lone", 1, 1, 0)
+                .value()
+                .partitions()
+                .get(0)
+                .replicas()
+                .get(0);
         archived.awaitReceipt();
 
         cluster.node(lone).kill();
@@ -236,7 +249,8 @@ class ArchiveExplainedTest {
     }
 
     @Test
-    @DisplayName("gives a first backup more time, unless a node has trouble; a node reports the same as the command line")
+    @DisplayName(
+            "gives a first backup more time, unless a node has trouble; a node reports the same as the command line")
     void firstBackup() {
         VirtualCluster fresh = new VirtualCluster(3, VirtualCluster.RAFT.quiescingAfter(20));
         MemoryBucket empty = new MemoryBucket("memory://new");
@@ -246,17 +260,20 @@ class ArchiveExplainedTest {
         fresh.create("spread", 3, 1, 0).value();
         fresh.run(LATE_MILLIS);
 
-        ClusterStatus refused = inspected.<ClusterStatus>ask(inspected.inspector::status).value();
+        ClusterStatus refused =
+                inspected.<ClusterStatus>ask(inspected.inspector::status).value();
         assertTrue(refused.getArchive().getOverdue());
         assertHas("the first backup into memory://new is not complete yet", refused.getSentence());
-        assertTrue(refused.getFindingsList().stream().anyMatch(each -> each.getCause().equals("archive-trouble")));
+        assertTrue(refused.getFindingsList().stream()
+                .anyMatch(each -> each.getCause().equals("archive-trouble")));
 
         // The partition of this node holds the first receipt back.
         fresh.node(3).kill();
         empty.trouble = null;
         fresh.run(10_000);
 
-        ClusterStatus waiting = inspected.<ClusterStatus>ask(inspected.inspector::status).value();
+        ClusterStatus waiting =
+                inspected.<ClusterStatus>ask(inspected.inspector::status).value();
         assertEquals(0, waiting.getArchive().getUntilMs());
         assertFalse(waiting.getArchive().getOverdue());
     }
@@ -305,7 +322,8 @@ class ArchiveExplainedTest {
     }
 
     @Test
-    @DisplayName("tells the deadline for the copies while a replica reads from a former folder, and does not offer that folder")
+    @DisplayName(
+            "tells the deadline for the copies while a replica reads from a former folder, and does not offer that folder")
     void inherited() {
         beginNewLife();
         cluster.run(LATE_MILLIS);
@@ -320,7 +338,11 @@ class ArchiveExplainedTest {
                 .orElseThrow()
                 .findings();
 
-        assertEquals(List.of(Cause.ARCHIVE_INHERITED), findings.stream().map(Finding::cause).toList());
-        assertHas("finished by " + CompactionDiagnosis.time(deadline), findings.get(0).next());
+        assertEquals(
+                List.of(Cause.ARCHIVE_INHERITED),
+                findings.stream().map(Finding::cause).toList());
+        assertHas(
+                "finished by " + CompactionDiagnosis.time(deadline),
+                findings.get(0).next());
     }
 }

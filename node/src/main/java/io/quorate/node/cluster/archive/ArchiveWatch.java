@@ -99,8 +99,13 @@ public final class ArchiveWatch {
                 awaited.stream().limit(NAMES_SHOWN).map(GroupName::label).toList(),
                 awaited.size(),
                 fullInMillis,
-                (int) bases.stream().flatMap(Optional::stream).filter(this::inherits).count(),
-                (int) bases.stream().filter(base -> base.map(HeldBase::isLost).orElse(true)).count(),
+                (int) bases.stream()
+                        .flatMap(Optional::stream)
+                        .filter(this::inherits)
+                        .count(),
+                (int) bases.stream()
+                        .filter(base -> base.map(HeldBase::isLost).orElse(true))
+                        .count(),
                 metadata.replica().isReadyLeader() ? formers.of(seen, now()) : List.of()));
         return status.get();
     }

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.archive;
 
-import io.quorate.node.api.NodeEvent;
-import io.quorate.node.api.EventKind;
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchiveRound;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.VouchRequest;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.EventKind;
+import io.quorate.node.api.NodeEvent;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.replication.archive.Archive;

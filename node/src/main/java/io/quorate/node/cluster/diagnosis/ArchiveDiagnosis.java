@@ -17,8 +17,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -33,13 +33,13 @@ import java.util.function.Predicate;
  */
 public record ArchiveDiagnosis(
         ArchiveProgress newest,
-        SortedMap<Integer, ArchiveProgress> byNode,
+        NavigableMap<Integer, ArchiveProgress> byNode,
         List<Integer> lacking,
         boolean isEnabled,
         boolean allAnswered) {
     /** Empty if no node has an {@code archive.url}, whatever the registry remembers. */
     static Optional<ArchiveDiagnosis> of(Collection<DescribeClusterResponse> answers) {
-        SortedMap<Integer, ArchiveProgress> byNode = new TreeMap<>();
+        NavigableMap<Integer, ArchiveProgress> byNode = new TreeMap<>();
         List<Integer> lacking = new ArrayList<>();
         for (DescribeClusterResponse answer : answers) {
             if (answer.hasArchive()) {
@@ -133,8 +133,8 @@ public record ArchiveDiagnosis(
     }
 
     /** All nodes meet the same bucket, so one finding stands for those with the same kind of trouble. */
-    private SortedMap<ArchiveTroubleKind, List<Integer>> troubled() {
-        SortedMap<ArchiveTroubleKind, List<Integer>> troubled = new TreeMap<>();
+    private NavigableMap<ArchiveTroubleKind, List<Integer>> troubled() {
+        NavigableMap<ArchiveTroubleKind, List<Integer>> troubled = new TreeMap<>();
         byNode.forEach((id, node) -> {
             if (node.hasTrouble()) {
                 troubled.computeIfAbsent(node.getTrouble().getKind(), first -> new ArrayList<>())
@@ -155,15 +155,23 @@ public record ArchiveDiagnosis(
                     case ARCHIVE_TROUBLE_KIND_SLOW ->
                         List.of("is too slow", "look at its load and the network to it, or raise archive.interval_ms");
                     case ARCHIVE_TROUBLE_KIND_FULL ->
-                        List.of("is full", "give it more room, and delete no object by hand; a shorter archive.keep needs less");
+                        List.of(
+                                "is full",
+                                "give it more room, and delete no object by hand; a shorter archive.keep needs less");
                     case ARCHIVE_TROUBLE_KIND_REFUSING ->
                         List.of("refuses calls", "renew the credentials, or allow get, put, list and delete" + check);
                     case ARCHIVE_TROUBLE_KIND_MISSING ->
-                        List.of("lacks an object", "bring it back, and let no rule of the store delete objects; `quorate archive verify` lists all that is missing");
+                        List.of(
+                                "lacks an object",
+                                "bring it back, and let no rule of the store delete objects; `quorate archive verify` lists all that is missing");
                     case ARCHIVE_TROUBLE_KIND_DAMAGED ->
-                        List.of("meets damaged data", "`quorate archive verify` checks the bucket, and `quorate explain TOPIC` the replicas");
+                        List.of(
+                                "meets damaged data",
+                                "`quorate archive verify` checks the bucket, and `quorate explain TOPIC` the replicas");
                     case ARCHIVE_TROUBLE_KIND_TWIN ->
-                        List.of("is written by a second cluster", "stop the cluster that runs on cloned disks, or give it a history of its own");
+                        List.of(
+                                "is written by a second cluster",
+                                "stop the cluster that runs on cloned disks, or give it a history of its own");
                     default -> List.of("cannot be reached", "start or mount it, or mend the network to it" + check);
                 };
         return new Finding(
@@ -205,7 +213,8 @@ public record ArchiveDiagnosis(
             findings.add(
                     Cause.ARCHIVE_INHERITED,
                     Severity.INFO,
-                    "replicas that still read old records from the folder of an earlier life, and copy them: " + inheriting,
+                    "replicas that still read old records from the folder of an earlier life, and copy them: "
+                            + inheriting,
                     List.of(),
                     "keep that folder until then"
                             + formers.stream()

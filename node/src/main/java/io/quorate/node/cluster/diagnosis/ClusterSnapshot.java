@@ -349,7 +349,7 @@ public record ClusterSnapshot(
                     metadata,
                     partitions,
                     Upgrade.of(answers),
- ArchiveDiagnosis.of(answers));
+                    ArchiveDiagnosis.of(answers));
         }
 
         /** All nodes of a small cluster, even those that still wait for their vote. Else the newest log names them. */

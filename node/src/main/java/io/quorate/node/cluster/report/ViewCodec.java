@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.report;
 
-import io.quorate.v1.FormerFolder;
-import io.quorate.v1.ArchiveTroubleKind;
-import io.quorate.v1.ArchiveProgress;
 import io.quorate.node.api.ArchiveStatus;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.ClockView;
@@ -20,6 +17,8 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.security.AccessMessages;
+import io.quorate.v1.ArchiveProgress;
+import io.quorate.v1.ArchiveTroubleKind;
 import io.quorate.v1.Clock;
 import io.quorate.v1.CompactionObstacle;
 import io.quorate.v1.CompactionProgress;
@@ -27,6 +26,7 @@ import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;
 import io.quorate.v1.DiskSpace;
 import io.quorate.v1.FollowerProgress;
+import io.quorate.v1.FormerFolder;
 import io.quorate.v1.Group;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeSecurity;
@@ -163,12 +163,15 @@ public final class ViewCodec {
                 .setAwaitedTotal(status.awaitedCount())
                 .setInheritingReplicas(status.inheritingReplicas())
                 .setUnknownReplicas(status.unknownReplicas())
-                .addAllFormers(status.formers().stream().map(former -> FormerFolder.newBuilder()
-                        .setFolder(former.folder())
-                        .setOwn(former.isOwn())
-                        .setWritten(former.isWritten())
-                        .setUntilMs(former.untilMillis())
-                        .setExpiresMs(former.expiresMillis()).build()).toList());
+                .addAllFormers(status.formers().stream()
+                        .map(former -> FormerFolder.newBuilder()
+                                .setFolder(former.folder())
+                                .setOwn(former.isOwn())
+                                .setWritten(former.isWritten())
+                                .setUntilMs(former.untilMillis())
+                                .setExpiresMs(former.expiresMillis())
+                                .build())
+                        .toList());
         status.fullInMillis().ifPresent(archive::setFullInMs);
         status.trouble().ifPresent(trouble -> archive.getTroubleBuilder()
                 .setKind(ArchiveTroubleKind.valueOf("ARCHIVE_TROUBLE_KIND_" + trouble.kind()))

@@ -3,12 +3,14 @@ package io.quorate.node.server.archive;
 
 import io.quorate.node.config.ArchiveConfig;
 import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.replication.bucket.Bucket;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /** The bucket of a server, and the threads that wait for it. Neither a start nor a stop waits for the bucket. */
 public final class NodeArchive implements AutoCloseable {
@@ -16,12 +18,16 @@ public final class NodeArchive implements AutoCloseable {
     private final ThreadPoolExecutor reads;
     private final ArchiveSetup setup;
 
-    /** @param onUncaught receives the exception of a task */
-    public NodeArchive(ArchiveConfig config, String threadPrefix, Consumer<Throwable> onUncaught) {
+    /**
+     * @param counted adds the metrics to the bucket
+     * @param onUncaught receives the exception of a task
+     */
+    public NodeArchive(
+            ArchiveConfig config, String threadPrefix, UnaryOperator<Bucket> counted, Consumer<Throwable> onUncaught) {
         this.uploads = pool(threadPrefix + "archive", ArchiveSetup.UPLOAD_THREADS);
         this.reads = pool(threadPrefix + "cold", ArchiveSetup.READ_THREADS);
         this.setup = new ArchiveSetup(
-                Buckets.open(config, System.getenv()),
+                counted.apply(Buckets.open(config, System.getenv())),
                 reporting(uploads, onUncaught),
                 reporting(reads, onUncaught),
                 config.interval().toMillis(),

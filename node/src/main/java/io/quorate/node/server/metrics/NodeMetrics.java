@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server.metrics;
 
-import io.quorate.node.server.metrics.CountedBucket.Call;
-import io.quorate.node.replication.bucket.Bucket;
 import static java.util.Objects.requireNonNull;
 
 import io.prometheus.metrics.core.datapoints.CounterDataPoint;
@@ -18,7 +16,9 @@ import io.quorate.node.api.OwnView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Topology;
+import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.server.metrics.CountedBucket.Call;
 import io.quorate.raft.FollowerCause;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.VoteRefusal;
@@ -218,7 +218,11 @@ public final class NodeMetrics implements ReplicaObserver {
                         "Calls of this node to the bucket. A store bills a large upload or a long list as several requests.",
                         "call",
                         Call.values()),
-                counterBy("quorate_archive_failures_total", "Calls to the bucket that have failed.", "call", Call.values()),
+                counterBy(
+                        "quorate_archive_failures_total",
+                        "Calls to the bucket that have failed.",
+                        "call",
+                        Call.values()),
                 counterBy(
                         "quorate_archive_bytes_total",
                         "Bytes that this node has sent to the bucket, or fetched from it.",

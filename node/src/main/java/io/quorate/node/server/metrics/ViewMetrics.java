@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server.metrics;
 
-import io.quorate.node.api.ArchiveTrouble;
-import io.quorate.node.api.ArchiveStatus;
 import static io.quorate.node.server.metrics.Snapshots.gauge;
 import static java.util.stream.Collectors.toSet;
 
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.ArchiveStatus;
+import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.FollowerView;
 import io.quorate.node.api.ClusterView.GroupView;
@@ -200,7 +200,8 @@ final class ViewMetrics {
             boolean isOn = archive.trouble().filter(now -> now.kind() == kind).isPresent();
             troubles.put(Labels.of("kind", kind.name()), isOn ? 1.0 : 0.0);
         }
-        all.add(gauge("quorate_archive_trouble", "1 while this node has this kind of trouble with the archive.", troubles));
+        all.add(gauge(
+                "quorate_archive_trouble", "1 while this node has this kind of trouble with the archive.", troubles));
         all.add(gauge(
                 "quorate_archive_until_timestamp_seconds",
                 "All that was acknowledged before this time is archived, since 1970; 0 until the first backup is complete.",
