@@ -163,7 +163,7 @@ class ArchiveTest {
 
         assertEquals(written.subList(40, 50), restorable(archived.awaitReceipt()));
         long bytes = log().items().stream().mapToLong(ArchivedLog.Item::bytes).sum();
-        assertTrue(bytes < 15 * VALUE.length(), () -> log().items().toString());
+        assertTrue(bytes < 15L * VALUE.length(), () -> log().items().toString());
     }
 
     @Test

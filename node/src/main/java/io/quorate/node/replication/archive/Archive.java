@@ -100,7 +100,8 @@ public final class Archive {
             return Optional.of(known);
         }
         if (known != null) {
-            archivers.remove(groupId).stop();
+            archivers.remove(groupId);
+            known.stop();
         }
         Optional<Archiver> begun = replicas.apply(groupId)
                 .filter(source -> folder() != 0 && source.replica().isReadyLeader())
