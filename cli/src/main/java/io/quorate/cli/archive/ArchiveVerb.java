@@ -22,6 +22,7 @@ public final class ArchiveVerb extends Verb {
         CommandLine archive = new CommandLine(new ArchiveVerb(context));
         archive.addSubcommand(new ListVerb(context));
         archive.addSubcommand(new VerifyVerb(context));
+        archive.addSubcommand(new RestoreVerb(context));
         return archive;
     }
 

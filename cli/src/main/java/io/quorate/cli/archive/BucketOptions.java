@@ -9,6 +9,8 @@ import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.config.ArchiveConfig;
 import io.quorate.node.config.ConfigException;
 import io.quorate.node.config.ConfigOrigin;
+import io.quorate.node.config.ConfiguredNode;
+import io.quorate.node.config.EffectiveConfig;
 import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.bucket.Bucket;
@@ -60,6 +62,16 @@ final class BucketOptions {
     private @Nullable String credentialsFile;
 
     ArchiveConfig config(CliContext context) {
+        return load(context, all -> ArchiveConfig.of(all, context.workingDirectory()))
+                .orElseThrow(() -> CliException.usage(
+                        "no archive is named", "give its URL, or --config with the configuration of a node"));
+    }
+
+    ConfiguredNode node(CliContext context) {
+        return load(context, ConfiguredNode::of);
+    }
+
+    private <T> T load(CliContext context, Function<EffectiveConfig, T> part) {
         List<String> keys = new ArrayList<>();
         BiConsumer<String, @Nullable String> set = (key, value) -> {
             if (value != null) {
@@ -72,14 +84,13 @@ final class BucketOptions {
         set.accept("credentials", credentials == null && credentialsFile != null ? "file" : credentials);
         set.accept("credentials_file", credentialsFile);
         Map<String, String> variables = new TreeMap<>(context.environment());
-        variables.keySet().removeIf(name -> !name.startsWith("QUORATE_ARCHIVE_"));
+        variables
+                .keySet()
+                .removeIf(name -> !name.startsWith("QUORATE_ARCHIVE_") && !name.matches(ConfiguredNode.VARIABLES));
         Path here = context.workingDirectory();
         try {
-            return ArchiveConfig.of(
-                            NodeConfigLoader.effective(Optional.ofNullable(file).map(here::resolve), variables, keys),
-                            here)
-                    .orElseThrow(() -> CliException.usage(
-                            "no archive is named", "give its URL, or --config with the configuration of a node"));
+            return part.apply(
+                    NodeConfigLoader.effective(Optional.ofNullable(file).map(here::resolve), variables, keys));
         } catch (ConfigException wrong) {
             throw new CliException(
                     ExitCode.USAGE,

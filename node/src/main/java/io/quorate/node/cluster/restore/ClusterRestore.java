@@ -26,6 +26,7 @@ import io.quorate.raft.Membership;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -185,6 +186,19 @@ public final class ClusterRestore {
     /** From this time on, a source that still runs may delete the packs that the restored cluster reads in place. */
     public long deadlineMillis() {
         return point.millis() + point.folder().last().getKeepMs();
+    }
+
+    /** On the disk of the directory, which need not exist yet. */
+    public long freeBytes() {
+        try {
+            Path existing = directory;
+            while (!disk.exists(existing) && existing.getParent() != null) {
+                existing = existing.getParent();
+            }
+            return disk.freeBytes(existing);
+        } catch (IOException e) {
+            throw StorageException.of(directory, "cannot tell the free space", e);
+        }
     }
 
     /**

@@ -62,7 +62,8 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
         List<String> clusters = all.stream().map(Folder::clusterId).distinct().toList();
         if (clusterId.map(id -> !clusters.contains(id)).orElse(clusters.size() > 1)) {
             throw new RecoveryRefusedException(
-                    bucket.url() + " has the clusters " + String.join(", ", clusters), "name one of them");
+                    bucket.url() + " has the clusters " + String.join(", ", clusters),
+                    "name one of them with --source");
         }
         List<Folder> lives = all.stream()
                 .filter(life -> life.clusterId().equals(clusterId.orElse(clusters.get(0))))

@@ -25,9 +25,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * @param copiedBytes the entries that go into the directory
  * @param packBytes the packs that stay in the bucket at first
  * @param isPastRetention whether the source's {@code retention.ms} would delete some of the records at once
+ * @param mayLackEnd see {@link GroupCut#isVouched}
  */
 public record RestoredTopic(
-        TopicState state, int formerReplicas, long records, long copiedBytes, long packBytes, boolean isPastRetention) {
+        TopicState state,
+        int formerReplicas,
+        long records,
+        long copiedBytes,
+        long packBytes,
+        boolean isPastRetention,
+        boolean mayLackEnd) {
 
     static RestoredTopic of(
             TopicState topic, RestorePoint point, Placement placement, int nodes, boolean lifts, long nowMillis) {
@@ -46,7 +53,8 @@ public record RestoredTopic(
                 cuts.stream().mapToLong(RestoredTopic::recordsOf).sum(),
                 cuts.stream().mapToLong(RestoredTopic::tailBytesOf).sum(),
                 cuts.stream().mapToLong(cut -> cut.manifest().base().bytes()).sum(),
-                isPast);
+                isPast,
+                !cuts.stream().allMatch(GroupCut::isVouched));
     }
 
     /** The restore does not read them. */

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.archive;
+
+import io.quorate.cli.output.Json;
+import io.quorate.cli.output.Table;
+import io.quorate.internal.v1.RestoreOrder;
+import io.quorate.node.cluster.metadata.MetadataLimits;
+import io.quorate.node.cluster.restore.ClusterRestore;
+import io.quorate.node.cluster.restore.RestoredTopic;
+import io.quorate.node.text.TimeSpan;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+
+/** The plan of a restore, as an operator reads it. */
+record RestorePlanText(ClusterRestore restore, String url, Path directory, boolean liftsRetention, long nowMillis) {
+
+    private static final int NAMED_TOPICS = 10;
+
+    List<String> lines() {
+        RestoreOrder order = restore.order();
+        List<String> lines = new ArrayList<>(List.of(
+                "source:  cluster '" + order.getSourceClusterId() + "' in " + url,
+                "time:    " + time(order.getAtMs()) + "; users and their rights are the newest in the archive",
+                "result:  " + (restore.isFork() ? "the fork '" : "cluster '") + order.getClusterId() + "' on nodes "
+                        + order.getNodeIdsList() + "; " + directory + " is for node " + order.getNodeIds(0),
+                "room:    about " + size(copiedBytes()) + " now, and " + size(fetchedBytes())
+                        + " more when the nodes fetch the older records of topics that are not tiered"));
+        Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICAS", ">RECORDS", ">SIZE");
+        topics().forEach(topic -> table.row(
+                topic.state().name(),
+                topic.state().partitions().size(),
+                topic.state().replicationFactor(),
+                topic.records(),
+                size(topic.copiedBytes() + topic.packBytes())));
+        lines.addAll(table.aligned());
+        return lines;
+    }
+
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        if (!restore.isFork()) {
+            warnings.add(
+                    "this gives up all records after that time, and aborts the transactions that were open; the source was"
+                            + " last archived " + TimeSpan.age(Math.max(0, nowMillis - restore.archivedUntilMillis()))
+                            + " ago, and its nodes stop serving when they meet a restored one; to keep it, fork it with --cluster-id");
+        }
+        if (sum(RestoredTopic::packBytes) > 0) {
+            warnings.add(
+                    "the nodes read older records in the archive, so they need it as their archive.url; a source that"
+                            + " still runs may delete those from " + time(restore.deadlineMillis())
+                            + " on, and `quorate cluster status` shows whether they are copied");
+        }
+        named(topic -> topic.state().replicationFactor() < topic.formerReplicas())
+                .ifPresent(names -> warnings.add("these topics get fewer replicas than they had: " + names));
+        named(RestoredTopic::isPastRetention)
+                .ifPresent(names -> warnings.add(
+                        liftsRetention
+                                ? "these topics lose their retention.ms, and grow until you set it again: " + names
+                                : "retention.ms deletes restored records of these topics at once, unless you add"
+                                        + " --lift-retention: " + names));
+        named(RestoredTopic::mayLackEnd)
+                .ifPresent(names -> warnings.add(
+                        "these topics were deleted soon after that time, and may lack their last records: " + names));
+        long partitions = sum(topic -> topic.state().partitions().size());
+        if (partitions > MetadataLimits.MAX_REPLICAS_PER_NODE) {
+            warnings.add("the first node holds all " + partitions + " partitions at first, and its default heap is for "
+                    + MetadataLimits.MAX_REPLICAS_PER_NODE + "; give it more memory");
+        }
+        long freeBytes = restore.freeBytes();
+        if (freeBytes < copiedBytes() + fetchedBytes()) {
+            warnings.add("the disk of " + directory + " has only " + size(freeBytes) + " free");
+        }
+        return warnings;
+    }
+
+    String progress(long bytes) {
+        return "copied " + size(bytes) + " of about " + size(copiedBytes());
+    }
+
+    String nextSteps() {
+        List<Integer> nodes = restore.order().getNodeIdsList();
+        return "start node " + nodes.get(0) + " with cluster.id "
+                + restore.order().getClusterId()
+                + (nodes.size() == 1 ? "" : ", and nodes " + nodes.subList(1, nodes.size()) + " on empty directories")
+                // So many empty founders would be enough to found a cluster of their own.
+                + (nodes.size() > 3 ? " with node.join: true" : "");
+    }
+
+    static Map<String, Object> json(RestoreOrder order) {
+        return Json.object(
+                "source", order.getSourceClusterId(),
+                "at", time(order.getAtMs()),
+                "cluster_id", order.getClusterId(),
+                "nodes", order.getNodeIdsList());
+    }
+
+    Map<String, Object> json() {
+        Map<String, Object> json = json(restore.order());
+        json.put("copy_by", time(restore.deadlineMillis()));
+        json.put("room_bytes", copiedBytes() + fetchedBytes());
+        json.put(
+                "topics",
+                topics().stream()
+                        .map(topic -> Json.object(
+                                "name", topic.state().name(),
+                                "partitions", topic.state().partitions().size(),
+                                "replicas", topic.state().replicationFactor(),
+                                "records", topic.records(),
+                                "bytes", topic.copiedBytes() + topic.packBytes()))
+                        .toList());
+        json.put("warnings", warnings());
+        return json;
+    }
+
+    private List<RestoredTopic> topics() {
+        return restore.topics().stream()
+                .filter(topic -> !topic.state().isInternal())
+                .toList();
+    }
+
+    private Optional<String> named(Predicate<RestoredTopic> condition) {
+        List<String> names = topics().stream()
+                .filter(condition)
+                .map(topic -> topic.state().name())
+                .toList();
+        return names.stream()
+                .limit(NAMED_TOPICS)
+                .reduce((some, next) -> some + ", " + next)
+                .map(some ->
+                        some + (names.size() > NAMED_TOPICS ? " and " + (names.size() - NAMED_TOPICS) + " more" : ""));
+    }
+
+    private long copiedBytes() {
+        return sum(RestoredTopic::copiedBytes);
+    }
+
+    private long fetchedBytes() {
+        return sum(topic -> topic.state().settings().isTiered() ? 0 : topic.packBytes());
+    }
+
+    private long sum(ToLongFunction<RestoredTopic> part) {
+        return restore.topics().stream().mapToLong(part).sum();
+    }
+
+    static String time(long millis) {
+        return Instant.ofEpochMilli(millis).toString();
+    }
+
+    private static String size(long bytes) {
+        return bytes < 10 << 20 ? (bytes >> 10) + " KiB" : (bytes >> 20) + " MiB";
+    }
+}

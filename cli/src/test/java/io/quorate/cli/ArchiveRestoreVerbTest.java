@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.cli.base.Pause;
+import io.quorate.node.server.QuorateServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@DisplayName("quorate archive restore")
+class ArchiveRestoreVerbTest {
+
+    @TempDir
+    static Path directory;
+
+    @BeforeAll
+    @Timeout(120)
+    static void archive() throws IOException, InterruptedException {
+        Path archive = Files.createDirectory(directory.resolve("archive"));
+        try (QuorateServer unused = OneNode.start(
+                directory, Map.of("QUORATE_ARCHIVE_URL", archive.toString(), "QUORATE_ARCHIVE_INTERVAL_MS", "100"))) {
+            while (cli().run("archive", "restore", "archive", "new", "--dry-run")
+                            .exitCode()
+                    != 0) {
+                Pause.millis(20);
+            }
+        }
+    }
+
+    private static CliUnderTest cli() {
+        return new CliUnderTest(directory, Map.of());
+    }
+
+    private static void assertSays(int exitCode, String words, Ran ran) {
+        assertEquals(exitCode, ran.exitCode(), ran::toString);
+        assertTrue(ran.toString().contains(words), ran::toString);
+    }
+
+    @Test
+    @DisplayName("writes nothing until a person has agreed to its plan, and nothing more when it is repeated")
+    void asksFirst() {
+        String[] command = {"archive", "restore", "archive", "asked"};
+
+        assertSays(5, "gives up all records after that time", cli().typed("n\n").run(command));
+        assertSays(0, "cluster 'verbs' on nodes [1]", cli().run("archive", "restore", "archive", "asked", "--dry-run"));
+        assertFalse(Files.isDirectory(directory.resolve("asked")));
+
+        assertSays(0, "restored; start node 1", cli().typed("y\n").run(command));
+        assertSays(0, "was restored already", cli().typed("n\n").run(command));
+    }
+
+    @Test
+    @DisplayName("takes the archive, the directory, the nodes and the id of a fork from a node's configuration")
+    void configured() {
+        Map<String, String> node = Map.of(
+                "QUORATE_ARCHIVE_URL", directory.resolve("archive").toString(),
+                "QUORATE_DATA_DIR", directory.resolve("configured").toString(),
+                "QUORATE_CLUSTER_ID", "staging",
+                "QUORATE_CLUSTER_NODES", "4@127.0.0.1:7504,5@127.0.0.1:7505",
+                "QUORATE_NODE_ID", "5");
+
+        Ran restored = new CliUnderTest(directory, node).run("archive", "restore", "-o", "json");
+
+        assertSays(0, "\"cluster_id\":\"staging\",\"nodes\":[5,4]", restored);
+        assertSays(0, "node 5 of cluster 'staging'", cli().run("recover", "inspect", "configured"));
+    }
+
+    @Test
+    @DisplayName("refuses other data, a time outside the archive, and bad options")
+    void refusals() {
+        assertSays(5, "is not empty", cli().run("archive", "restore", "archive", "node-1"));
+        assertSays(5, "choose a time from 2", cli().run("archive", "restore", "archive", "new", "--at", "1d"));
+        assertSays(5, "has the clusters verbs", cli().run("archive", "restore", "archive", "new", "--source", "x"));
+        assertSays(2, "is not a time", cli().run("archive", "restore", "archive", "new", "--at", "soon"));
+        assertSays(2, "different ids", cli().run("archive", "restore", "archive", "new", "--nodes", "1,1"));
+        assertSays(2, "is no name", cli().run("archive", "restore", "archive", "new", "--cluster-id", "a b"));
+        assertSays(2, "no data directory is named", cli().run("archive", "restore", "archive"));
+    }
+}
