@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The base of one group: the records that compaction has kept from below the start of its log. */
+/** The base of one group: its records from below the start of its log. */
 record BaseReport(DirectoryShelf shelf, HeldBase held, List<Finding> findings) {
     /** How much is read. */
     enum Depth {
@@ -78,7 +78,7 @@ record BaseReport(DirectoryShelf shelf, HeldBase held, List<Finding> findings) {
         Table table = new Table(
                 "PACK", ">FIRST OFFSET", ">NEXT OFFSET", ">RECORDS", ">KEYS", ">TOMBSTONES", ">BYTES", "LATEST");
         packs().forEach(pack -> table.row(
-                pack.name(),
+                pack.name() + (pack.isLocal() ? "" : " (in the archive)"),
                 pack.baseOffset(),
                 pack.nextOffset(),
                 pack.records(),
@@ -105,13 +105,23 @@ record BaseReport(DirectoryShelf shelf, HeldBase held, List<Finding> findings) {
 
     private static Map<String, Object> json(Pack pack) {
         return Json.object(
-                "file", pack.name(),
-                "firstOffset", pack.baseOffset(),
-                "nextOffset", pack.nextOffset(),
-                "records", pack.records(),
-                "keys", pack.keys(),
-                "tombstones", pack.tombstones(),
-                "fileBytes", pack.bytes(),
-                "maxTimestampMs", pack.maxAppendMillis());
+                "file",
+                pack.name(),
+                "local",
+                pack.isLocal(),
+                "firstOffset",
+                pack.baseOffset(),
+                "nextOffset",
+                pack.nextOffset(),
+                "records",
+                pack.records(),
+                "keys",
+                pack.keys(),
+                "tombstones",
+                pack.tombstones(),
+                "fileBytes",
+                pack.bytes(),
+                "maxTimestampMs",
+                pack.maxAppendMillis());
     }
 }

@@ -80,7 +80,13 @@ final class EntryPrinter implements EntryVisitor {
         sawDamage |= base.held().isLost();
         for (Pack pack : base.packs()) {
             Path file = base.shelf().pathOf(pack.name());
-            if (printed < limit && pack.baseOffset() < toOffset) {
+            if (printed < limit && pack.baseOffset() < toOffset && !pack.isLocal()) {
+                terminal.println(
+                        format == OutputFormat.JSON
+                                ? Json.write(Json.object(
+                                        "archivedFromOffset", pack.baseOffset(), "archivedToOffset", pack.nextOffset()))
+                                : "only in the archive: from offset " + pack.baseOffset() + " to " + pack.nextOffset());
+            } else if (printed < limit && pack.baseOffset() < toOffset) {
                 Salvage.walk(base.shelf(), pack, new Salvage.Visitor() {
                     @Override
                     public boolean onBatch(StoredBatch batch) {

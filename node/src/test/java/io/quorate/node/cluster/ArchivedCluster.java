@@ -36,6 +36,10 @@ final class ArchivedCluster {
         cluster.all().forEach(node -> node.bucket = bucket);
     }
 
+    static ArchivedCluster stopped(int size) {
+        return new ArchivedCluster(size, new MemoryBucket("memory://first"));
+    }
+
     /** Other machines with empty disks, the same bucket, and a clock that is a second ahead. They do not run yet. */
     ArchivedCluster beside(int size, String clusterId) {
         ArchivedCluster other = new ArchivedCluster(size, bucket);

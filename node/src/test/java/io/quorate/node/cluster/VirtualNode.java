@@ -173,6 +173,11 @@ final class VirtualNode {
     /** Takes effect at the next start. */
     MemoryBucket bucket;
 
+    /** While this is set, calls of the bucket do not end. They go on when a test runs {@link #callsInBucket}. */
+    boolean bucketHangs;
+
+    final List<Runnable> callsInBucket = new ArrayList<>();
+
     private NodeSettings settings;
     /** The disk as the process sees it. Takes effect at the next start. */
     Function<SimulatedDisk, Disk> seenDisk = plain -> plain;
@@ -275,7 +280,14 @@ final class VirtualNode {
                         onFatal),
                 security);
         if (bucket != null) {
-            Executor calls = process.executor(BUCKET_NANOS);
+            Executor answered = process.executor(BUCKET_NANOS);
+            Executor calls = task -> {
+                if (bucketHangs) {
+                    callsInBucket.add(task);
+                } else {
+                    answered.execute(task);
+                }
+            };
             runtime.archiveInto(new ArchiveSetup(
                     bucket, calls, calls, ArchivedCluster.INTERVAL_MILLIS, ArchivedCluster.KEEP_MILLIS));
         }

@@ -66,8 +66,13 @@ record StoredBase(BaseFiles files, long groupId, HeldBase held) {
             log.setNextOffset(Math.min(offset, log.getNextOffset()));
             log.setDamage(log.getDamage() + (log.getDamage().isEmpty() ? "" : "; ")
                     + files.shelfOf(groupId).directory() + ": "
-                    + (held.isLost() ? "the manifest is lost" : "damage in " + String.join(", ", held.damagedFiles())));
+                    + (held.isLost() ? "the manifest is lost" : "damage in " + String.join(", ", held.damagedFiles()))
+                    + (isLostWithRemotePacks() ? ", but the archive has its packs" : ""));
         });
+    }
+
+    private boolean isLostWithRemotePacks() {
+        return held.isLost() && files.hadRemotePacks(groupId);
     }
 
     private EntryId floorEntry(LogStore store) {
@@ -127,6 +132,10 @@ record StoredBase(BaseFiles files, long groupId, HeldBase held) {
     /** Gives up the damage that is known, and names a last entry that the log has. The log must reach the floor. */
     void fitTo(LogStore store, long random) {
         if (held.isWhole() && !isAheadOf(store)) {
+            return;
+        }
+        if (isLostWithRemotePacks()) {
+            // The shelf does not show those packs, and their records are not lost.
             return;
         }
         Shelf shelf = files.shelfOf(groupId);

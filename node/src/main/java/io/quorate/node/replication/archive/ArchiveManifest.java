@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -69,12 +70,14 @@ public record ArchiveManifest(
         return new Location(0, base.name(), snapshotIndex(), base.lastEntry().index()).name(Manifest.SUFFIX);
     }
 
-    /** The steps whose objects it needs. A full pack shares its step with the snapshot at its end. */
-    public Set<StepName> steps() {
+    /** Tells the objects that it needs. A full pack keeps the snapshot at its end, but a snapshot keeps no trimmed pack. */
+    public Predicate<ArchivedLog.Item> needs() {
         Set<StepName> steps = new TreeSet<>(List.of(base.name()));
-        snapshot.ifPresent(at -> steps.add(at.step()));
+
         base.packs().forEach(pack -> steps.add(pack.location().orElseThrow().step()));
-        return steps;
+        String snapshotName =
+                snapshot.map(at -> at.name(Manifest.SNAPSHOT_SUFFIX)).orElse("");
+        return item -> steps.contains(item.at().step()) || item.name().equals(snapshotName);
     }
 
     ArchiveManifest withBase(Manifest other) {

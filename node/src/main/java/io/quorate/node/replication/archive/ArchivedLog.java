@@ -20,7 +20,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -227,11 +226,10 @@ public final class ArchivedLog {
      * objects and higher ones, so the list is still right if it is deleted late.
      */
     List<Item> obsoleteAfter(ArchiveManifest oldest) {
-        Set<StepName> needed = oldest.steps();
+        Predicate<Item> isNeeded = oldest.needs();
         StepName name = oldest.base().name();
         return items.stream()
-                .filter(item -> item.at().step().compareTo(name) < 0
-                        && !needed.contains(item.at().step()))
+                .filter(item -> item.at().step().compareTo(name) < 0 && !isNeeded.test(item))
                 .filter(item -> !item.hasEntries()
                         || item.at().lastIndex() <= oldest.snapshotIndex()
                         || Breaks.lieBetween(item.at().step().generation(), name.generation()))

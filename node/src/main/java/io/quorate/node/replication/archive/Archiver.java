@@ -109,7 +109,8 @@ final class Archiver {
     Optional<ArchiveManifest> usedManifest() {
         isWantedForBase = true;
         enterIfDue();
-        return Optional.of(manifest).filter(used -> isUsed);
+        return Optional.of(manifest)
+                .filter(used -> isUsed || (isListed && used.base().floor() == 0));
     }
 
     /** Has the entries up to this index archived soon, and returns how far they are. */
@@ -164,7 +165,7 @@ final class Archiver {
         }
         Optional<Runnable> tail = Optional.<Runnable>of(this::packTail).filter(step -> wantedIndex > archivedIndex);
         if (isRebaseDue || (trouble.isPresent() && tail.isPresent())) {
-            return tail.or(() -> rebasing).or(this::deletion);
+            return tail.or(() -> rebasing).or(this::renewal).or(this::deletion);
         }
         // A full pack spares the tail its entries.
         return fullPack().or(() -> tail).or(this::renewal).or(this::deletion);

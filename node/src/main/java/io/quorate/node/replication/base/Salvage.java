@@ -28,6 +28,11 @@ public final class Salvage {
         /** Returns whether to go on. */
         boolean onBatch(StoredBatch batch);
 
+        /** Only a verbatim pack has aborted batches. */
+        default boolean onAborted(StoredBatch batch) {
+            return onBatch(batch);
+        }
+
         /** The records between these offsets cannot be read. */
         void onLost(long fromOffset, long toOffset);
     }
@@ -96,7 +101,7 @@ public final class Salvage {
             offset = part.map(Pack::nextOffset).orElse(offset);
             millis = Math.max(millis, pack.maxAppendMillis());
         }
-        try (Copy end = new Copy(offset, floor, floorEntry.term(), millis)) {
+        try (Copy end = new Copy(offset, floor, floorEntry.term(), millis, false)) {
             end.onLost(offset, floor);
             end.finish().ifPresent(packs::add);
         }
@@ -171,6 +176,10 @@ public final class Salvage {
             for (long position = Blocks.HEAD_BYTES; reader != null && position < pack.batchBytes(); ) {
                 long at = position;
                 Optional<PackReader.Header> header = unlessDamaged(() -> reader.header(at, 0));
+                if (header.isPresent() && !header.get().isBatch()) {
+                    position = header.get().end();
+                    continue;
+                }
                 StoredBatch batch = header.flatMap(found -> unlessDamaged(() -> reader.batch(found)))
                         .orElse(null);
                 position = header.map(PackReader.Header::end).orElseGet(() -> markAfter(reader, pack, at));
@@ -178,7 +187,7 @@ public final class Salvage {
                     if (isLost) {
                         visitor.onLost(offset, batch.baseOffset());
                     }
-                    if (!visitor.onBatch(batch)) {
+                    if (!(header.orElseThrow().isAborted() ? visitor.onAborted(batch) : visitor.onBatch(batch))) {
                         return;
                     }
                     offset = batch.nextOffset();
@@ -209,7 +218,7 @@ public final class Salvage {
     }
 
     private Optional<Pack> copy(Pack pack, long fromOffset, long toOffset, long generation) {
-        try (Copy copy = new Copy(fromOffset, toOffset, generation, pack.maxAppendMillis())) {
+        try (Copy copy = new Copy(fromOffset, toOffset, generation, pack.maxAppendMillis(), pack.isVerbatim())) {
             walk(shelf, pack, copy);
             return copy.finish();
         }
@@ -220,6 +229,7 @@ public final class Salvage {
         private final PackWriter writer = new PackWriter(shelf, name, parts++);
         private final long fromOffset;
         private final long toOffset;
+        private final boolean isVerbatim;
         private boolean isEmpty = true;
 
         /** The end of a loss whose marker is not written yet; 0 if there is none. */
@@ -229,7 +239,8 @@ public final class Salvage {
         private long generation;
         private long millis;
 
-        Copy(long fromOffset, long toOffset, long generation, long millis) {
+        Copy(long fromOffset, long toOffset, long generation, long millis, boolean isVerbatim) {
+            this.isVerbatim = isVerbatim;
             this.fromOffset = fromOffset;
             this.toOffset = toOffset;
             this.generation = generation;
@@ -238,6 +249,15 @@ public final class Salvage {
 
         @Override
         public boolean onBatch(StoredBatch batch) {
+            return add(batch, false);
+        }
+
+        @Override
+        public boolean onAborted(StoredBatch batch) {
+            return add(batch, true);
+        }
+
+        private boolean add(StoredBatch batch, boolean isAborted) {
             generation = batch.generation();
             millis = batch.appendTimeMillis();
             writeMarker();
@@ -246,7 +266,7 @@ public final class Salvage {
             open.forEach(
                     record -> wanted.set(record.index(), record.offset() >= fromOffset && record.offset() < toOffset));
             if (open.isDecodable() || (batch.baseOffset() >= fromOffset && batch.nextOffset() <= toOffset)) {
-                open.keep(wanted).forEach(this::write);
+                open.keep(wanted).forEach(part -> write(part, isAborted));
             }
             return true;
         }
@@ -262,18 +282,25 @@ public final class Salvage {
 
         private void writeMarker() {
             if (lostTo > 0) {
-                write(OpenBatch.of(marker.at(lostTo - 1, generation, millis)));
+                write(OpenBatch.of(marker.at(lostTo - 1, generation, millis)), false);
                 lostTo = 0;
             }
         }
 
-        private void write(OpenBatch batch) {
-            writer.add(batch);
+        private void write(OpenBatch batch, boolean isAborted) {
+            if (isVerbatim) {
+                writer.addVerbatim(batch.stored(), isAborted, true);
+            } else {
+                writer.add(batch);
+            }
             isEmpty = false;
         }
 
         Optional<Pack> finish() {
             writeMarker();
+            if (isVerbatim && !isEmpty) {
+                return Optional.of(writer.finishVerbatim());
+            }
             while (!isEmpty && writer.finished().isEmpty()) {
                 writer.finishPiece(Base.PIECE_BYTES);
             }

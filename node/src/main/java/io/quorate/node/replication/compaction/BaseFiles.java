@@ -21,7 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * note is durable. So a replica can tell a lost base from a trim.
  *
  * <pre>
- *    0  4  magic "FLOR"
+ *    0  4  magic "FLOR", or "FLOA" if some packs are only in the archive
  *    4  8  floor
  *   12  4  CRC32C of bytes 0 to 11
  * </pre>
@@ -43,7 +43,16 @@ import org.slf4j.LoggerFactory;
 public record BaseFiles(Disk disk, Path root) {
     private static final Logger LOG = LoggerFactory.getLogger(BaseFiles.class);
     private static final int MAGIC = 0x464C4F52;
+    private static final int MAGIC_WITH_REMOTE = 0x464C4F41;
     private static final int BYTES = 16;
+
+    private record Note(long floor, boolean hasRemotePacks) {
+        static final Note NONE = new Note(0, false);
+
+        static Note of(Manifest manifest) {
+            return new Note(manifest.floor(), manifest.remoteBytes() > 0);
+        }
+    }
 
     public DirectoryShelf shelfOf(long groupId) {
         return new DirectoryShelf(disk, DataDirectory.baseDirectory(root, groupId));
@@ -55,7 +64,7 @@ public record BaseFiles(Disk disk, Path root) {
      * @param logStartOffset stands in for the floor if both the note and the manifest are lost
      */
     public HeldBase find(long groupId, long logStartOffset) {
-        OptionalLong note = notedFloor(groupId);
+        Optional<Note> note = noted(groupId);
         boolean isDamaged = note.isEmpty();
         Shelf shelf = shelfOf(groupId);
         Base newest = new Base(shelf, Manifest.NONE);
@@ -68,7 +77,7 @@ public record BaseFiles(Disk disk, Path root) {
                 isDamaged = true;
             }
         }
-        long noted = note.orElse(0);
+        long noted = note.orElse(Note.NONE).floor();
         if (newest.manifest().floor() < Math.max(1, noted)) {
             return HeldBase.lost(noted == 0 && isDamaged ? logStartOffset : noted);
         }
@@ -85,13 +94,11 @@ public record BaseFiles(Disk disk, Path root) {
         if (held.base().isPresent()) {
             // The process may have died before it forced the manifest's name.
             shelfOf(groupId).delete(List.of());
-            if (notedFloor(groupId).orElse(0) < held.floor()) {
-                try {
-                    note(groupId, held.floor());
-                } catch (ShortageException full) {
-                    // The replica must start, because only it can free space. Its next base brings the note.
-                    LOG.warn("{}", full.getMessage());
-                }
+            try {
+                note(groupId, Note.of(held.manifest()));
+            } catch (ShortageException full) {
+                // The replica must start, because only it can free space. Its next base brings the note.
+                LOG.warn("{}", full.getMessage());
             }
         }
         return held;
@@ -101,10 +108,13 @@ public record BaseFiles(Disk disk, Path root) {
     public HeldBase hold(long groupId, Manifest manifest) {
         Base base = new Base(shelfOf(groupId), manifest);
         base.install();
-        if (notedFloor(groupId).orElse(0) != manifest.floor()) {
-            note(groupId, manifest.floor());
-        }
+        note(groupId, Note.of(manifest));
         return HeldBase.of(base);
+    }
+
+    /** Whether the last base had packs that are only in the archive. The shelf cannot tell that if its manifest is lost. */
+    public boolean hadRemotePacks(long groupId) {
+        return noted(groupId).orElse(Note.NONE).hasRemotePacks();
     }
 
     /** Call it only for a log that is never opened again, or that was never trimmed. */
@@ -134,12 +144,12 @@ public record BaseFiles(Disk disk, Path root) {
         }
     }
 
-    /** Returns 0 if there is no note, and nothing if it is damaged. */
-    private OptionalLong notedFloor(long groupId) {
+    /** Empty if the note is damaged. */
+    private Optional<Note> noted(long groupId) {
         Path path = DataDirectory.floorFile(root, groupId);
         try {
             if (!disk.exists(path)) {
-                return OptionalLong.of(0);
+                return Optional.of(Note.NONE);
             }
             try (DiskFile file = disk.open(path)) {
                 return read(file);
@@ -149,21 +159,28 @@ public record BaseFiles(Disk disk, Path root) {
         }
     }
 
-    private static OptionalLong read(DiskFile file) throws IOException {
+    private static Optional<Note> read(DiskFile file) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES);
         try {
-            return file.read(bytes, 0) == BYTES && bytes.getInt(0) == MAGIC && bytes.getInt(12) == checksum(bytes)
-                    ? OptionalLong.of(bytes.getLong(4))
-                    : OptionalLong.empty();
+            boolean isIntact = file.read(bytes, 0) == BYTES && bytes.getInt(12) == checksum(bytes);
+            boolean hasRemotePacks = bytes.getInt(0) == MAGIC_WITH_REMOTE;
+            return isIntact && (hasRemotePacks || bytes.getInt(0) == MAGIC)
+                    ? Optional.of(new Note(bytes.getLong(4), hasRemotePacks))
+                    : Optional.empty();
         } catch (IOException unreadable) {
             BadBlocks.rethrowOtherCause(unreadable);
-            return OptionalLong.empty();
+            return Optional.empty();
         }
     }
 
-    private void note(long groupId, long floor) {
+    private void note(long groupId, Note note) {
+        if (noted(groupId).orElse(Note.NONE).equals(note)) {
+            return;
+        }
         Path path = DataDirectory.floorFile(root, groupId);
-        ByteBuffer bytes = ByteBuffer.allocate(BYTES).putInt(0, MAGIC).putLong(4, floor);
+        ByteBuffer bytes = ByteBuffer.allocate(BYTES)
+                .putInt(0, note.hasRemotePacks() ? MAGIC_WITH_REMOTE : MAGIC)
+                .putLong(4, note.floor());
         bytes.putInt(12, checksum(bytes));
         try {
             disk.createDirectories(Objects.requireNonNull(path.getParent()));

@@ -331,7 +331,7 @@ public final class BaseKeeper {
 
     /**
      * A member with a whole base offers it when asked. If none has one, the damaged files may still be intact elsewhere.
-     * If they are not, another leader can build a base from its own log.
+     * If they are not, another leader can build a base from its own log. The archive comes last.
      */
     private void repair() {
         if (!local.isFree()) {
@@ -344,7 +344,7 @@ public final class BaseKeeper {
             members.others().stream()
                     .filter(members::mayHaveAllRecords)
                     .findFirst()
-                    .ifPresent(replica::handOver);
+                    .ifPresentOrElse(replica::handOver, loss::takeFromArchive);
         }
     }
 

@@ -8,6 +8,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.Salvage;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.group.MemberId;
@@ -26,10 +27,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Carries out an operator's request to give up a part of the base. Only a leader does that, and only when each member
- * has said that it cannot help. The members then copy the leader's new base. Event loop only.
+ * has said that it cannot help. The members then copy the leader's new base. Records that the archive has
+ * are never given up: the leader names its packs unasked. Event loop only.
  */
 final class BaseLoss {
     private static final Logger LOG = LoggerFactory.getLogger(BaseLoss.class);
+
+    private static final String WITHOUT_ARCHIVE = "; if it is gone for good, start the nodes without archive.url";
 
     private record Request(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {}
 
@@ -111,13 +115,55 @@ final class BaseLoss {
                 return Optional.of("node " + peer.value() + " has the records, and the repair goes on from there");
             }
         }
-        return Optional.empty();
+        Optional<Manifest> archived = node.archivedBase(replica.name().groupId());
+        if (node.archive.isPresent() && archived.isEmpty()) {
+            return Optional.of("the archive has not answered, and may have the records" + WITHOUT_ARCHIVE);
+        }
+        return archived.flatMap(this::mendedBy)
+                .map(mended -> "the archive has the records, and the repair goes on from there");
+    }
+
+    /** Only on a leader whose files are free, when no member can mend its base. */
+    void takeFromArchive() {
+        node.archivedBase(replica.name().groupId()).flatMap(this::mendedBy).ifPresent(mended -> {
+            long term = replica.core().term();
+            long random = node.prng.nextLong();
+            Consumer<StorageException> onFault = fault -> {
+                LOG.warn("{} on {}: {}", replica.name(), replica.context().self(), fault.getMessage());
+                local.release();
+            };
+            LOG.warn(
+                    "{} on {}: no member has an intact base, so it is taken from the archive",
+                    replica.name(),
+                    replica.context().self());
+            local.claim();
+            local.offload(
+                    () -> Salvage.nextName(local.shelf(), term, random),
+                    name -> local.install(mended.successor(name, mended.lastEntry()), local::release, onFault),
+                    onFault);
+        });
+    }
+
+    /** A whole base in which the archive's packs stand in for the damaged ones, or for all. It has no snapshot that is damaged. */
+    private Optional<Manifest> mendedBy(Manifest archived) {
+        HeldBase held = replica.base();
+        Manifest own = held.manifest();
+        List<Pack> copies = archived.named(held.damagedFiles());
+        if (!held.isLost() && copies.size() == own.named(held.damagedFiles()).size()) {
+            boolean keepsSnapshot = own.snapshot()
+                    .filter(file -> !held.damagedFiles().contains(file.name()))
+                    .isPresent();
+            return Optional.of((keepsSnapshot ? own : own.withoutSnapshot()).withPlaces(copies));
+        }
+        return Optional.of(archived).filter(whole -> whole.floor() >= held.floor());
     }
 
     private void giveUp(Consumer<Result<LostRecords>> answer) {
         HeldBase held = replica.base();
         List<String> files = List.of(lackingFile);
         EntryId applied = replica.appliedId();
+        boolean hasArchive = node.archive.isPresent();
+        long groupId = replica.name().groupId();
         EntryId beforeLog = replica.core().terms().before();
         long random = node.prng.nextLong();
         Consumer<StorageException> onFault = fault -> {
@@ -127,6 +173,13 @@ final class BaseLoss {
         local.claim();
         local.offload(
                 () -> {
+                    if (held.isLost() && hasArchive && node.files.hadRemotePacks(groupId)) {
+                        throw new StorageException(
+                                local.shelf().pathOf(""),
+                                "the lost manifest named packs in the archive; restore the topic from there"
+                                        + WITHOUT_ARCHIVE,
+                                null);
+                    }
                     StepName name = Salvage.nextName(local.shelf(), applied.term(), random);
                     Salvage salvage = new Salvage(local.shelf(), name, LossMarker::at);
                     try {

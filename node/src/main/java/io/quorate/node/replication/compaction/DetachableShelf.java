@@ -77,6 +77,11 @@ final class DetachableShelf implements Shelf {
     }
 
     @Override
+    public void readAhead(List<Pack> packs, long position, int readBytes) {
+        shelf.readAhead(packs, position, readBytes);
+    }
+
+    @Override
     public List<String> list() {
         return shelf.list();
     }

@@ -15,6 +15,7 @@ import io.quorate.node.replication.compaction.StepRun.Outcome;
 import io.quorate.node.replication.compaction.Tiers.Lane;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.sweep.IndexStep;
 import io.quorate.node.replication.sweep.Step;
 import io.quorate.node.replication.sweep.Sweep;
 import io.quorate.node.replication.transaction.Outcomes;
@@ -229,11 +230,18 @@ final class Steps {
         boolean isPacking = !segments.isEmpty() && (packUntil < 0 || from < packUntil);
         long segmentBytes = segments.stream().mapToLong(SegmentInfo::bytes).sum();
         boolean canPack = !segments.isEmpty() && hasRow(manifest) && hasRoom(segmentBytes);
-        Lane lane = manifest.remoteBytes() == 0 ? Lane.DISK : Lane.BUCKET;
+        Optional<Pack> verbatim =
+                manifest.packs().stream().filter(Pack::isVerbatim).findFirst();
+        boolean isLocal = verbatim.map(Pack::isLocal).orElseGet(() -> manifest.remoteBytes() == 0);
+        Lane lane = isLocal ? Lane.DISK : Lane.BUCKET;
+        boolean isDue = verbatim.isPresent() ? schedule.maySweep(manifest) : isSweepDue(schedule, manifest);
         boolean canRead = lane == Lane.DISK || node.archive.isPresent();
-        if (!(isPacking && canPack) && canRead && isSweepDue(schedule, manifest) && hasRoomForSweep(manifest)) {
+        if (!(isPacking && canPack) && canRead && isDue && hasRoomForSweep(manifest)) {
             if (members.farBehind().isEmpty()) {
-                return Optional.of(new Work(lane, () -> sweep(schedule, manifest, shelfFor(lane))));
+                return Optional.of(new Work(
+                        lane,
+                        () -> verbatim.ifPresentOrElse(
+                                pack -> index(pack, shelfFor(lane)), () -> sweep(schedule, manifest, shelfFor(lane)))));
             }
             trouble = Obstacle.MEMBER_COPYING;
         }
@@ -272,13 +280,10 @@ final class Steps {
         return !manifest.isFull();
     }
 
-    /** A sweep makes local what it rewrites. A tiered base may be larger than the disk, so those packs must leave first. */
+    /** A sweep makes local what it rewrites. The base may be larger than the disk, so the packs of a tiered topic must leave first. */
     private boolean hasRoomForSweep(Manifest manifest) {
-        if (tiering.get().isPresent()
-                && node.archive.isPresent()
-                && tiers.isShortOfRoom()
-                && manifest.remoteBytes() > 0
-                && manifest.packs().stream().anyMatch(Pack::isLocal)) {
+        boolean hasLeft = tiering.get().isPresent() && manifest.remoteBytes() == manifest.bytes();
+        if (manifest.remoteBytes() > 0 && !hasLeft && tiers.isShortOfRoom()) {
             trouble = Obstacle.NO_ROOM;
             return false;
         }
@@ -325,6 +330,18 @@ final class Steps {
                     packUntil = outcome == Outcome.HELD ? packUntil : 0;
                     end(outcome);
                 });
+    }
+
+    private void index(Pack verbatim, Optional<DetachableShelf> shelf) {
+        packUntil = -1;
+        start(
+                name -> new StepRun.Plan(
+                        name,
+                        store -> Optional.of(new IndexStep(orLocal(shelf), name, verbatim, node.limits)),
+                        this::noted,
+                        true,
+                        shelf),
+                this::end);
     }
 
     private void sweep(Schedule schedule, Manifest manifest, Optional<DetachableShelf> shelf) {
