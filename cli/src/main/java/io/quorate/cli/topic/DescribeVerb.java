@@ -8,6 +8,8 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
+import io.quorate.v1.PartitionSummary;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -44,17 +46,17 @@ final class DescribeVerb extends ClientVerb {
             if (onlySettings) {
                 output.printSettings(terminal(), topic);
             } else if (onlyCompaction) {
-                output.printCompaction(terminal(), compactionOf(topic));
+                output.printCompaction(terminal(), new CompactionReport(topic, summaries()));
             } else {
-                output.printTopic(terminal(), topic, () -> compactionOf(topic));
+                output.printTopic(terminal(), topic, this::summaries);
             }
         }
         return ExitCode.OK;
     }
 
-    private CompactionReport compactionOf(TopicInfo topic) {
+    private Map<Integer, PartitionSummary> summaries() {
         try (ClusterProbe probe = new ClusterProbe(clientConfig())) {
-            return new CompactionReport(topic, probe.summaries(bootstrap().addresses(), name, timeout()));
+            return probe.summaries(bootstrap().addresses(), name, timeout());
         }
     }
 }

@@ -9,8 +9,10 @@ import io.quorate.cli.output.TableOutput;
 import io.quorate.cli.output.Terminal;
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.Admin.TopicInfo;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.text.ByteSize;
+import io.quorate.v1.PartitionSummary;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,14 +48,22 @@ final class TopicOutput {
         chosen.print(terminal, table);
     }
 
-    /** @param compaction asks the nodes, so it is called only if its answer is shown */
-    void printTopic(Terminal terminal, TopicInfo topic, Supplier<CompactionReport> compaction) {
+    /** @param summaries asks the nodes, so it is called only if its answer is shown */
+    void printTopic(Terminal terminal, TopicInfo topic, Supplier<Map<Integer, PartitionSummary>> summaries) {
         OutputFormat chosen = format(terminal);
         boolean asksForCompaction = settingsOf(topic).asksForCompaction();
+        // A topic that was tiered may still have records only in the archive.
+        boolean hasTiers = topic.settings().containsKey(TopicSetting.TIERING.name());
+        Map<Integer, PartitionSummary> measured =
+                (asksForCompaction || hasTiers) && chosen != OutputFormat.PLAIN ? summaries.get() : Map.of();
+        TierReport tiers = new TierReport(topic, measured);
         if (chosen == OutputFormat.JSON) {
             Map<String, Object> json = json(topic);
             if (asksForCompaction) {
-                json.put("compaction", compaction.get().json());
+                json.put("compaction", new CompactionReport(topic, measured).json());
+            }
+            if (hasTiers) {
+                json.put("tiering", tiers.json());
             }
             terminal.println(Json.write(json));
             return;
@@ -78,7 +88,12 @@ final class TopicOutput {
         }
         if (chosen == OutputFormat.TABLE && asksForCompaction) {
             terminal.println("");
-            printCompaction(terminal, compaction.get());
+            printCompaction(terminal, new CompactionReport(topic, measured));
+        }
+        if (chosen == OutputFormat.TABLE && hasTiers) {
+            terminal.println("");
+            chosen.print(terminal, tiers.table());
+            tiers.notes().forEach(note -> terminal.error(terminal.withCommands(note)));
         }
         resizing(topic).ifPresent(terminal::error);
     }

@@ -6,7 +6,7 @@ import {query} from '../core/query.js';
 import {go, link} from '../core/router.js';
 import {DURATION, limit, problemOfLimit, SIZE, written} from '../core/units.js';
 import {actionButton} from '../ui/action.js';
-import {explained, health} from '../ui/health.js';
+import {explained, findings, health} from '../ui/health.js';
 import {icon} from '../ui/icons.js';
 import {figures, heading, none, panel, tag} from '../ui/parts.js';
 import {loaded} from '../ui/states.js';
@@ -103,9 +103,18 @@ export function topicScreen(name) {
     <div class="panel">${loaded(measured, () => summary && numbers(summary))}</div>
     ${summary && (summary.health !== 'HEALTH_HEALTHY' || summary.heldBackPartitions > 0) ? diagnosis(name) : nothing}
     ${summary ? compactionPanel(summary) : nothing}
+    ${summary ? tierPanel(summary) : nothing}
     ${topic && lagsOf(topic.settings) ? keyLookup(topic) : nothing}
     ${partitionList('Partitions', {topic: name})}
     ${panel('Settings', loaded(described, () => topic && settings(topic)))}`;
+}
+
+/** @param {Api['TopicSummary']} summary */
+function tierPanel({bytes: local, tier, tierFindings}) {
+  return tier ? panel('Tiering', html`${figures([
+    {label: 'Local', value: bytes(local), note: 'in one copy on the disks'},
+    {label: 'Only in the archive', value: bytes(tier.archiveOnlyBytes), note: 'read from the bucket'},
+  ])}${tierFindings.length > 0 ? findings(tierFindings) : nothing}`) : nothing;
 }
 
 /** @param {Api['TopicSummary']} summary */

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.NodeEvent;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.diagnosis.ArchiveDiagnosis;
@@ -17,13 +18,18 @@ import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.report.ViewCodec;
+import io.quorate.node.cluster.restore.ClusterRestore;
+import io.quorate.node.cluster.restore.RestorePoint;
+import io.quorate.node.cluster.restore.RestoreRequest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.testing.MemoryBucket;
 import io.quorate.v1.ClusterStatus;
-import io.quorate.v1.DescribeClusterResponse;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
+import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,18 +41,13 @@ class ArchiveExplainedTest {
     private static final long LATE_MILLIS = 62_000 + 2 * ArchivedCluster.INTERVAL_MILLIS;
 
     private final ArchivedCluster archived = new ArchivedCluster(3);
-    private final VirtualCluster cluster = archived.cluster;
+    private VirtualCluster cluster = archived.cluster;
     private final MemoryBucket bucket = archived.bucket;
 
-    private ClusterSnapshot snapshot(UnaryOperator<DescribeClusterResponse.Builder> change) {
-        return ClusterSnapshot.of(cluster.running().stream()
-                .map(node -> change.apply(ViewCodec.toProto(node.api().view(), "1", "").toBuilder())
-                        .build())
-                .toList());
-    }
-
     private ClusterSnapshot snapshot() {
-        return snapshot(same -> same);
+        return ClusterSnapshot.of(cluster.running().stream()
+                .map(node -> ViewCodec.toProto(node.api().view(), "1", ""))
+                .toList());
     }
 
     private Health health() {
@@ -306,43 +307,74 @@ class ArchiveExplainedTest {
     }
 
     @Test
-    @DisplayName("never names as needless the source of a fork, or a folder that has got a receipt lately")
-    void foreignFolder() {
+    @DisplayName("does not name as needless a folder that has got a receipt lately, as that of a twin has")
+    void writtenFolder() {
         beginNewLife();
-        cluster.run(3 * ArchivedCluster.INTERVAL_MILLIS);
-        assertEquals(List.of(), findings());
 
-        cluster.run(LATE_MILLIS);
-        await(Cause.ARCHIVE_FOLDER_UNUSED);
-        ClusterSnapshot fork = snapshot(view -> {
-            view.getArchiveBuilder().getFormersBuilderList().forEach(former -> former.setOwn(false));
-            return view;
-        });
-        assertEquals(List.of(), fork.archive().orElseThrow().findings());
+        cluster.run(3 * ArchivedCluster.INTERVAL_MILLIS);
+
+        assertEquals(List.of(), findings());
+    }
+
+    /** Takes the packs out of the bucket, and returns them. */
+    private Map<String, byte[]> hidePacks() {
+        Map<String, byte[]> packs = new TreeMap<>(bucket.objects);
+        packs.keySet().removeIf(key -> !key.endsWith(Pack.SUFFIX));
+        bucket.objects.keySet().removeAll(packs.keySet());
+        return packs;
+    }
+
+    private CompactedTopic tieredTopic() {
+        CompactedTopic topic = new CompactedTopic(
+                cluster,
+                TopicSettings.DEFAULT
+                        .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
+                        .with(TopicSetting.LOCAL_RETENTION_MS, 0L)
+                        .with(TopicSetting.SEGMENT_MS, 1_000L));
+        topic.overwrite(20, 1);
+        topic.await(
+                "the records to leave the disk",
+                () -> topic.segments(topic.leader()) == 1
+                        && topic.base(topic.leader()).floor() == topic.nextOffset());
+        return topic;
     }
 
     @Test
-    @DisplayName(
-            "tells the deadline for the copies while a replica reads from a former folder, and does not offer that folder")
-    void inherited() {
-        beginNewLife();
-        cluster.run(LATE_MILLIS);
-        await(Cause.ARCHIVE_FOLDER_UNUSED);
-        long deadline = archived.state().getFormers(0).getUntilMs() + ArchivedCluster.KEEP_MILLIS;
+    @DisplayName("names an object that a reader has missed")
+    void missedByReader() {
+        CompactedTopic topic = tieredTopic();
+        hidePacks();
 
-        List<Finding> findings = snapshot(view -> {
-                    view.getArchiveBuilder().setInheritingReplicas(1);
-                    return view;
-                })
-                .archive()
-                .orElseThrow()
-                .findings();
+        VirtualCluster.open(topic.leader(), CompactedTopic.TABLE, VirtualCluster.from(0));
 
-        assertEquals(
-                List.of(Cause.ARCHIVE_INHERITED),
-                findings.stream().map(Finding::cause).toList());
-        assertHas(
-                "finished by " + CompactionDiagnosis.time(deadline),
-                findings.get(0).next());
+        assertHas("lacks an object, as seen by node " + topic.leader().id().value(), await(Cause.ARCHIVE_TROUBLE));
+    }
+
+    @Test
+    @DisplayName("tells a fork the deadline for its copies, is no alarm, and never names its source as needless")
+    void fork() {
+        tieredTopic();
+        long restoredMillis = archived.awaitReceipt().getUntilMs();
+        ArchivedCluster fork = archived.beside(1, "fork");
+        cluster = fork.cluster;
+        long now = cluster.currentTimeMillis();
+        RestoreRequest request =
+                new RestoreRequest(Optional.empty(), Optional.empty(), List.of(1), Optional.of("fork"), false);
+        ClusterRestore.plan(cluster.node(1).disk(), Path.of("/data"), bucket, request, RestorePoint.Workers.ONE, now)
+                .run(now, now, bytes -> {});
+        Map<String, byte[]> packs = hidePacks();
+
+        cluster.node(1).start();
+        cluster.awaitReady();
+        cluster.run(3 * ArchivedCluster.INTERVAL_MILLIS);
+
+        String deadline = CompactionDiagnosis.time(restoredMillis + ArchivedCluster.KEEP_MILLIS);
+        assertHas("the copies must be finished by " + deadline, await(Cause.ARCHIVE_INHERITED));
+        assertEquals(Health.Level.HEALTHY, health().level());
+
+        bucket.objects.putAll(packs);
+        cluster.run(2 * LATE_MILLIS);
+
+        assertEquals(List.of(), findings());
     }
 }

@@ -111,7 +111,16 @@ public final class ClusterArchive {
 
     /** Why this node cannot do its part; empty if it can. */
     public Optional<ArchiveTrouble> trouble() {
-        return leading().flatMap(Receipts::trouble).or(() -> trouble).or(local::trouble);
+        return leading()
+                .flatMap(Receipts::trouble)
+                .or(() -> trouble)
+                .or(local::trouble)
+                .or(this::troubleOfReaders);
+    }
+
+    private Optional<ArchiveTrouble> troubleOfReaders() {
+        return metadata.replica().context().archive().flatMap(access -> access.cache()
+                .trouble());
     }
 
     /** The groups for which the next receipt waits. Only the registry's leader knows them. */

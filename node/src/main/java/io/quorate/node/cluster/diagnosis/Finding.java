@@ -80,6 +80,7 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         /** A restored cluster or a fork still reads packs from the folder of its source. */
         ARCHIVE_INHERITED,
         ARCHIVE_FOLDER_UNUSED,
+        TIERING_WAITS,
         REGISTRY_WITHOUT_LEADER,
         REQUESTS_REFUSED,
         CLOCK_DIFFERS,

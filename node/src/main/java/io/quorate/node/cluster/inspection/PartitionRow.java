@@ -114,6 +114,9 @@ record PartitionRow(GroupView view, Partition placement, Topic topic) {
             if (log.hasCompaction()) {
                 summary.setCompaction(log.getCompaction());
             }
+            if (log.hasTier()) {
+                summary.setTier(log.getTier());
+            }
             if (log.hasOldestTransaction()) {
                 summary.setOldestTransaction(log.getOldestTransaction());
             }

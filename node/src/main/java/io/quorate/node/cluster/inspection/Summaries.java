@@ -7,10 +7,12 @@ import io.quorate.internal.v1.LogReport;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.diagnosis.CompactionDiagnosis;
 import io.quorate.node.cluster.diagnosis.Finding;
+import io.quorate.node.cluster.diagnosis.TierDiagnosis;
 import io.quorate.v1.CompactionProgress;
 import io.quorate.v1.Health;
 import io.quorate.v1.ListPartitionSummariesResponse;
 import io.quorate.v1.ListTopicSummariesResponse;
+import io.quorate.v1.TierProgress;
 import io.quorate.v1.Topic;
 import io.quorate.v1.TopicConfig;
 import io.quorate.v1.TopicSummary;
@@ -93,6 +95,7 @@ record Summaries(Round round, Tally tally, Map<Long, LogReport> logs) {
             }
         }
         addCompaction(CompactionDiagnosis.settingsOf(topic), rows, sum);
+        addTier(CompactionDiagnosis.settingsOf(topic), rows, sum);
         return sum.build();
     }
 
@@ -104,6 +107,17 @@ record Summaries(Round round, Tally tally, Map<Long, LogReport> logs) {
                         .setRetentionBytes(0)
                         .build()
                 : topic.getConfig();
+    }
+
+    private void addTier(TopicSettings settings, List<PartitionRow> rows, TopicSummary.Builder sum) {
+        TierProgress tier = rows.stream()
+                .flatMap(row -> Stream.ofNullable(logs.get(row.groupId())))
+                .map(LogReport::getTier)
+                .reduce(TierProgress.getDefaultInstance(), TierDiagnosis::sum);
+        if (settings.isTiered() || tier.getArchiveOnlyBytes() > 0) {
+            sum.setTier(tier);
+            TierDiagnosis.obstacle(tier).ifPresent(finding -> sum.addTierFindings(DiagnosisCodec.toProto(finding)));
+        }
     }
 
     private void addCompaction(TopicSettings settings, List<PartitionRow> rows, TopicSummary.Builder sum) {

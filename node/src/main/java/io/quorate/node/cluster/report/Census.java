@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.report;
 
 import io.quorate.internal.v1.LogReport;
+import io.quorate.node.api.TierStatus;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Voters;
 import io.quorate.node.replication.group.MemberId;
@@ -175,6 +176,9 @@ final class Census {
                     .setIdle(facts.isIdle())
                     .setVoter(facts.isVoter());
             facts.bytes().ifPresent(log::setBytes);
+            if (!facts.tier().equals(TierStatus.NONE)) {
+                log.setTier(ViewCodec.toProto(facts.tier()));
+            }
             node.reports().compaction(groupId).ifPresent(status -> {
                 // A trim inside a pack leaves its count too high.
                 long above = Math.max(0, facts.committedOffset() - Math.max(status.floor(), facts.lowWatermark()));

@@ -13,6 +13,7 @@ import io.quorate.node.api.ClusterView.ScrubView;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.CompactionStatus;
+import io.quorate.node.api.TierStatus;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
@@ -36,6 +37,7 @@ import io.quorate.v1.OldestTransaction;
 import io.quorate.v1.Partition;
 import io.quorate.v1.ReplicaRole;
 import io.quorate.v1.Scrub;
+import io.quorate.v1.TierProgress;
 import io.quorate.v1.Topic;
 import io.quorate.v1.TopicConfig;
 
@@ -263,21 +265,32 @@ public final class ViewCodec {
                 .setTombstones(status.tombstones())
                 .setKeylessRecords(status.keylessRecords())
                 .setUndecodableBatches(status.undecodableBatches())
-                .setObstacle(
-                        switch (status.obstacle()) {
-                            case NONE -> CompactionObstacle.COMPACTION_OBSTACLE_UNSPECIFIED;
-                            case MEMBER_COPYING -> CompactionObstacle.COMPACTION_OBSTACLE_MEMBER_COPYING;
-                            case MEMBER_ABSENT -> CompactionObstacle.COMPACTION_OBSTACLE_MEMBER_ABSENT;
-                            case NO_TIME -> CompactionObstacle.COMPACTION_OBSTACLE_NO_TIME;
-                            case TOO_MANY_PACKS -> CompactionObstacle.COMPACTION_OBSTACLE_TOO_MANY_PACKS;
-                            case NO_ARCHIVE -> CompactionObstacle.COMPACTION_OBSTACLE_NO_ARCHIVE;
-                            case NO_ROOM -> CompactionObstacle.COMPACTION_OBSTACLE_NO_ROOM;
-                            case DAMAGED -> CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED;
-                            case FAILING -> CompactionObstacle.COMPACTION_OBSTACLE_FAILING;
-                        })
+                .setObstacle(toProto(status.obstacle()))
                 .addAllAwaitedNodeIds(status.awaitedNodes())
                 .setObstacleSinceMs(status.obstacleSinceMillis())
                 .build();
+    }
+
+    static TierProgress toProto(TierStatus status) {
+        return TierProgress.newBuilder()
+                .setArchiveOnlyBytes(status.remoteBytes())
+                .setFirstLocalOffset(status.firstLocalOffset())
+                .setObstacle(toProto(status.obstacle()))
+                .build();
+    }
+
+    private static CompactionObstacle toProto(CompactionStatus.Obstacle obstacle) {
+        return switch (obstacle) {
+            case NONE -> CompactionObstacle.COMPACTION_OBSTACLE_UNSPECIFIED;
+            case MEMBER_COPYING -> CompactionObstacle.COMPACTION_OBSTACLE_MEMBER_COPYING;
+            case MEMBER_ABSENT -> CompactionObstacle.COMPACTION_OBSTACLE_MEMBER_ABSENT;
+            case NO_TIME -> CompactionObstacle.COMPACTION_OBSTACLE_NO_TIME;
+            case TOO_MANY_PACKS -> CompactionObstacle.COMPACTION_OBSTACLE_TOO_MANY_PACKS;
+            case NO_ARCHIVE -> CompactionObstacle.COMPACTION_OBSTACLE_NO_ARCHIVE;
+            case NO_ROOM -> CompactionObstacle.COMPACTION_OBSTACLE_NO_ROOM;
+            case DAMAGED -> CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED;
+            case FAILING -> CompactionObstacle.COMPACTION_OBSTACLE_FAILING;
+        };
     }
 
     private static FollowerProgress toProto(FollowerView view) {
