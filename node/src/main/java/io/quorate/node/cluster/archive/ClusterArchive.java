@@ -80,6 +80,7 @@ public final class ClusterArchive {
                 segmentBytes,
                 prng,
                 this::folder,
+                () -> metadata.registry().archive().getUntilMs(),
                 groupId ->
                         groupId == GroupName.METADATA.groupId() ? Optional.of(registry) : replicas.archived(groupId));
         replicas.tierInto(local);

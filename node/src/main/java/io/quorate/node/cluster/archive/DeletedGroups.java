@@ -23,18 +23,20 @@ final class DeletedGroups {
      */
     static boolean deleteExpired(BucketShelf receipts, long beforeMillis, long knownNumber) {
         List<Receipt> all = Receipt.list(receipts, 0);
-        Receipt oldest = all.stream()
-                .filter(receipt -> receipt.untilMillis() > 0 && receipt.untilMillis() < beforeMillis)
-                .reduce((older, newer) -> newer)
-                .orElse(null);
-        if (oldest == null) {
-            return true;
+        for (int at = all.size() - 1; at >= 0; at--) {
+            Receipt receipt = all.get(at);
+            if (receipt.untilMillis() > 0 && receipt.untilMillis() < beforeMillis) {
+                ArchiveReceipt content = receipt.get(receipts);
+                if (content.getWrittenMs() < beforeMillis) {
+                    return deleteBefore(receipts, all, Math.min(receipt.number(), knownNumber), content);
+                }
+            }
         }
-        ArchiveReceipt content = oldest.get(receipts);
-        if (content.getWrittenMs() >= beforeMillis) {
-            return true;
-        }
-        long keptNumber = Math.min(oldest.number(), knownNumber);
+        return true;
+    }
+
+    private static boolean deleteBefore(
+            BucketShelf receipts, List<Receipt> all, long keptNumber, ArchiveReceipt content) {
         receipts.delete(all.stream()
                 .filter(receipt -> receipt.number() < keptNumber)
                 .map(Receipt::name)

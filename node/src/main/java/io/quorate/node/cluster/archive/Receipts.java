@@ -324,7 +324,7 @@ final class Receipts {
         isDeleting = true;
         BucketShelf shelf = shelf();
         long known = Receipt.ofName(state().getReceipt()).orElseThrow().number();
-        long beforeMillis = setup.expiredBefore(context.time().earliestMillis());
+        long beforeMillis = node.local().expiredBefore();
         context.loop()
                 .offload(
                         setup.uploads(),

@@ -117,13 +117,15 @@ final class Rounds {
         return groupIds.stream().map(groups::get).allMatch(group -> group == null || group.hasFinished(round));
     }
 
-    /** Empty unless all groups have finished a round after the one with this number. */
+    /** Empty unless all groups have finished a round after the one with this number, and no gap has its time. */
     Optional<Finished> finishedAfter(long roundNumber) {
 
         return groups.values().stream()
                 .map(group -> group.vouched.getRound())
                 .min(Comparator.comparingLong(ArchiveRound::getNumber))
                 .filter(round -> round.getNumber() > roundNumber)
+                .filter(round -> groups.values().stream()
+                        .allMatch(group -> group.vouched.getWholeSinceMs() <= round.getUntilMs()))
                 .map(round -> new Finished(
                         round,
                         nextGroupId,

@@ -45,8 +45,15 @@ final class Causes {
     /** By group id. */
     private final Map<Long, Parts.OfPartition> partitions = new TreeMap<>();
 
-    /** Scans the logs, and finds their cuts. */
-    Causes(List<LogCut> cuts, RestorePoint.Workers workers) {
+    private final long lifeMillis;
+
+    /**
+     * Scans the logs, and finds their cuts.
+     *
+     * @param lifeMillis when this life began. Its break may have torn an older transaction for good
+     */
+    Causes(List<LogCut> cuts, long lifeMillis, RestorePoint.Workers workers) {
+        this.lifeMillis = lifeMillis;
         coordinators =
                 ofTopic(cuts, InternalTopic.TRANSACTIONS).map(Decisions::new).toList();
         if (coordinators.isEmpty()) {
@@ -105,16 +112,18 @@ final class Causes {
         Decisions coordinator = coordinatorOf(part.transaction);
         Decisions.Decision decision = coordinator.of(Decisions.Key.of(part.transaction));
         long decided = coordinator.cut.index();
+        boolean mayBeTorn = part.transaction.beganMillis() < lifeMillis;
         if (part.endIndex <= participant.index()) {
-            if (decision.decidedIndex() == Decisions.NEVER) {
+            boolean isDecided = decision.decidedIndex() != Decisions.NEVER;
+            if (!isDecided && !mayBeTorn) {
                 throw new Lacking(part.transaction.name());
             }
-            return coordinator.cut.keep(decision.decidedIndex());
+            return isDecided && coordinator.cut.keep(decision.decidedIndex());
         }
         if (part.commits && decision.doneIndex() <= decided) {
             return participant.keep(part.endIndex);
         }
-        if (decision.commits() && decision.doneIndex() <= decided && participant.isVouched()) {
+        if (decision.commits() && decision.doneIndex() <= decided && participant.isVouched() && !mayBeTorn) {
             throw new Lacking(part.transaction.name());
         }
         return decision.commits() && decision.decidedIndex() <= decided && participant.keep(part.lastIndex);

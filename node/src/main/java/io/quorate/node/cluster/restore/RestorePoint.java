@@ -120,7 +120,7 @@ public final class RestorePoint {
                         ending.contains(name)
                                 ? new LogCut(folder, name, Long.MAX_VALUE, receipt, Optional.empty())
                                 : cutOf(name)));
-        causes = new Causes(List.copyOf(logs.values()), workers);
+        causes = new Causes(List.copyOf(logs.values()), folder.fromMillis(), workers);
         for (LogCut log : logs.values()) {
             if (log.index() > 0) {
                 ofRegistry.keep(Objects.requireNonNull(

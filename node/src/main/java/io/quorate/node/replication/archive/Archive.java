@@ -42,6 +42,7 @@ public final class Archive {
     private final int packBytes;
     private final Prng prng;
     private final LongSupplier folder;
+    private final LongSupplier archivedUntil;
     private final LongFunction<Optional<? extends ArchivedReplica>> replicas;
     private final Turns turns = new Turns(STEPS_AT_ONCE);
 
@@ -56,6 +57,7 @@ public final class Archive {
     /**
      * @param packBytes the size of this node's segments
      * @param folder gives 0 while this node must not write
+     * @param archivedUntil gives the time of the last receipt; 0 if there is none
      */
     public Archive(
             ArchiveSetup setup,
@@ -63,12 +65,14 @@ public final class Archive {
             int packBytes,
             Prng prng,
             LongSupplier folder,
+            LongSupplier archivedUntil,
             LongFunction<Optional<? extends ArchivedReplica>> replicas) {
         this.setup = setup;
         this.time = time;
         this.packBytes = packBytes;
         this.prng = prng;
         this.folder = folder;
+        this.archivedUntil = archivedUntil;
         this.replicas = replicas;
     }
 
@@ -79,6 +83,11 @@ public final class Archive {
     /** 0 while this node must not write. */
     public long folder() {
         return folder.getAsLong();
+    }
+
+    /** No restore needs the state from before this time. While receipts stall, the last one is all that can be restored. */
+    public long expiredBefore() {
+        return setup.expiredBefore(Math.min(time.earliestMillis(), archivedUntil.getAsLong() + setup.keepMillis()));
     }
 
     int packBytes() {

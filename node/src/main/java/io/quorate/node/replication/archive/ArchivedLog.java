@@ -108,9 +108,14 @@ public final class ArchivedLog {
         return reached;
     }
 
-    /** The highest index that any object names. */
+    /** The highest index that was archived. A manifest may be written before the tail reaches its last entry. */
     public long highestIndex() {
-        return items.stream().mapToLong(item -> item.at().lastIndex()).max().orElse(0);
+        return items.stream()
+                .mapToLong(item -> item.isManifest()
+                        ? item.at().firstIndex()
+                        : item.hasEntries() ? item.at().lastIndex() : 0)
+                .max()
+                .orElse(0);
     }
 
     /** Leaves out the objects of all histories but the last. */
@@ -122,7 +127,10 @@ public final class ArchivedLog {
 
     /** About the highest manifest that was made by this time. The times come from several clocks, so it is a place to begin reading. */
     public ArchiveManifest manifestNear(long millis) {
-        List<Item> manifests = manifests();
+        long highest = highestIndex();
+        List<Item> manifests = manifests().stream()
+                .filter(item -> item.at().lastIndex() <= highest)
+                .toList();
         ArchiveManifest found = ArchiveManifest.NONE;
         int low = 0;
         // Most restores are for the latest time.

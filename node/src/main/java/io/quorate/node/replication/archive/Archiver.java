@@ -208,6 +208,10 @@ final class Archiver {
     }
 
     private void packTail() {
+        packTail(this::succeed);
+    }
+
+    private void packTail(Runnable then) {
         long last = replica.store().segments().stream()
                 .filter(segment -> segment.isSealed() && segment.lastIndex() > archivedIndex)
                 .mapToLong(SegmentInfo::lastIndex)
@@ -219,7 +223,7 @@ final class Archiver {
                         pack -> {
                             archivedIndex = last;
                             tailPacks++;
-                            succeed();
+                            then.run();
                         },
                         this::fail)
                 .start();
@@ -247,7 +251,16 @@ final class Archiver {
     }
 
     private void rebase() {
-        rebase.step(manifest, made -> made.ifPresentOrElse(this::publish, this::succeed), this::fail);
+        rebase.step(manifest, made -> made.ifPresentOrElse(this::publishAfterTail, this::succeed), this::fail);
+    }
+
+    /** The replica's snapshot may lie beyond the tail. The entries between them would be a gap. */
+    private void publishAfterTail(ArchiveManifest content) {
+        if (isOver() || replica.isBeingReplaced() || hasGap() || content.snapshotIndex() <= archivedIndex) {
+            publish(content);
+        } else {
+            packTail(() -> publishAfterTail(content));
+        }
     }
 
     /** Writes only a manifest: one without the packs that are trimmed, or the first one that this leader may use. */
@@ -313,7 +326,7 @@ final class Archiver {
 
     /** The newest of the manifest and its ancestors that has expired, unless a deletion has gone by it. */
     private Optional<ArchiveManifest.Ancestor> expired() {
-        long before = node.setup().expiredBefore(time.earliestMillis());
+        long before = node.expiredBefore();
         return manifest.lineage().stream()
                 .filter(each -> mayHaveObsolete && each.madeMillis() < before)
                 .reduce((older, newer) -> newer)

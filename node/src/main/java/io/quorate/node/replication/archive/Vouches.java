@@ -63,7 +63,8 @@ final class Vouches {
     /** @param wholeSinceMillis an earlier time lies in a gap, and cannot be restored */
     void onArchived(long index, long wholeSinceMillis) {
         if (pending != null && pending.getEnd().getIndex() <= index) {
-            finished = pending.getRound().getUntilMs() >= wholeSinceMillis ? Optional.of(pending) : Optional.empty();
+            finished = Optional.of(
+                    pending.toBuilder().setWholeSinceMs(wholeSinceMillis).build());
             pending = null;
         }
     }
