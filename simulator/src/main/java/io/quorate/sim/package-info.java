@@ -17,6 +17,7 @@
  *   <li>{@code workload}: what do clients and operators do?
  *   <li>{@code consumer}: do consumer groups keep their promises?
  *   <li>{@code user}: does a closed cluster keep its promises?
+ *   <li>{@code archive}: does the archive keep its promises?
  *   <li>{@code table}: does a compacted topic keep its promises?
  *   <li>{@code transaction}: do transactions keep their promises?
  *   <li>{@code fault}: what fails, and when?

@@ -63,8 +63,12 @@ public final class BaseChecker {
     }
 
     /** The last base that the member has taken. */
+    public Manifest manifestOf(NodeId member) {
+        return held.getOrDefault(member, Manifest.NONE);
+    }
+
     public Held heldBy(NodeId member) {
-        return Held.of(held.getOrDefault(member, Manifest.NONE));
+        return Held.of(manifestOf(member));
     }
 
     public long highestHorizon() {

@@ -246,6 +246,15 @@ public enum RareState {
     COPIED_BY_OWN_MEMBER(400),
     COPIED_BY_KAFKA_MEMBER(400),
 
+    /** A put or a copy has taken effect after it had failed. */
+    OBJECT_WRITTEN_LATE,
+    OBJECT_DELETED_LATE(600),
+    MANIFEST_OF_DEPOSED_LEADER(2_000),
+    RESTORED_FROM_FULL_PACKS,
+    RESTORED_FROM_SWEPT_BASE(600),
+    OLDEST_TIME_RESTORED_AFTER_DELETION,
+    TIME_IN_GAP_REFUSED(10_000),
+
     // From here on, only the runs with an operator reach the states.
     OPERATOR_WAS_REFUSED(60),
     OPERATOR_ADDED_NODE(60),
@@ -276,6 +285,8 @@ public enum RareState {
     RECOVERY_WAS_NEEDED(200),
     READER_TOLD_OF_BREAK(60),
     COMPACTED_TOPIC_CHECKED(120),
+    /** A cluster on clones of all disks has run, and has changed nothing in the bucket. */
+    TWIN_STAYED_OUT(120),
     TRANSACTION_FOUND_WHOLE(60),
     STAGED_OFFSET_FETCHED(60),
     COMMIT_KEPT_THROUGH_BREAK(60),

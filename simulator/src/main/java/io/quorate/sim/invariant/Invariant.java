@@ -146,6 +146,16 @@ public enum Invariant {
     NO_TRANSACTION_HANGS,
     /** A group that commits its offsets in transactions commits one output for each record below them, and no other. */
     EACH_INPUT_HAS_ONE_OUTPUT,
+    /** The last receipt can be restored, and so can each time within {@code archive.keep}, unless a full disk has left a gap. */
+    KEPT_TIME_IS_RESTORABLE,
+    /** A restore gives each group entries, a snapshot and a base of one history that its replicas have applied. */
+    ARCHIVE_HAS_THE_HISTORY,
+    /** A restore has all that was acknowledged before its time. */
+    RESTORE_HAS_ALL_BEFORE_ITS_TIME,
+    /** The bucket has the packs of each voter's base, and the objects of the manifest that the next leader continues. */
+    BASE_HAS_ITS_OBJECTS,
+    /** No node writes or deletes in the folder of another life, and a twin does so nowhere. */
+    LIFE_KEEPS_TO_ITS_FOLDER,
     /** No node accepts a batch of a user, or delivers records to it, if the user never had the right. */
     SERVED_ONLY_WITH_THE_RIGHT,
     /** Five seconds after a rule, token or user was revoked, no node serves records by it, even if it is cut off. */

@@ -13,9 +13,11 @@ import io.quorate.node.api.ClusterView.PortsView;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.TransactionSettings;
 import io.quorate.node.cluster.coordinator.GroupSettings;
+import io.quorate.node.cluster.events.BothObservers;
 import io.quorate.node.cluster.security.FirstAdministrator;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.door.Door;
+import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
@@ -87,6 +89,7 @@ public final class SimulatedNode {
 
     private boolean ledSecondCluster;
     private SecuritySetup security = SecuritySetup.NONE;
+    private Optional<SimulatedBucket> bucket = Optional.empty();
     private boolean stopping;
     /** The threads of the latest process; null until the first start. */
     private @Nullable NodeThreads threads;
@@ -179,6 +182,11 @@ public final class SimulatedNode {
     /** Sets the limits of transactions, from the next start on. */
     public void configure(TransactionSettings transactions) {
         settings = settings.with(transactions);
+    }
+
+    /** Gives the node an archive, from its next start on. */
+    public void archiveInto(SimulatedBucket shared) {
+        bucket = Optional.of(shared);
     }
 
     /** Gives the node a zone, and the default pace of scrubbing. It must be in service. */
@@ -349,9 +357,13 @@ public final class SimulatedNode {
                                                 ? Optional.of(() -> ledSecondCluster = true)
                                                 : Optional.empty(),
                                         this::onThrown)
-                                : new NodeObserver(id, world, disk, this::onOpened, this::onThrown),
+                                : observer(),
                         this::onFatal),
                 security);
+        // A second cluster would have an archive of its own.
+        if (bucket.isPresent() && !(foundsWithoutOthers && disk.isStale())) {
+            bucket.get().connect(id.value(), runtime, threads(), this::onThrown);
+        }
         try {
             runtime.start();
         } catch (StorageException refused) {
@@ -371,6 +383,13 @@ public final class SimulatedNode {
         }
         openDoor();
         started = true;
+    }
+
+    private ReplicaObserver observer() {
+        ReplicaObserver checked = new NodeObserver(id, world, disk, this::onOpened, this::onThrown);
+        return bucket.isEmpty()
+                ? checked
+                : new BothObservers(checked, bucket.get().newObserver());
     }
 
     private void openDoor() {

@@ -72,6 +72,7 @@ public final class UncheckedNode {
     private NodeSettings settings;
     private ReplicaObserver observer = ReplicaObserver.NONE;
     private SimulatedDisk disk;
+    private Optional<SimulatedBucket> bucket = Optional.empty();
     private boolean diskHangs;
     private @Nullable NodeThreads threads;
     private @Nullable NodeRuntime runtime;
@@ -134,6 +135,11 @@ public final class UncheckedNode {
         observer = other;
     }
 
+    /** Gives the node an archive, from its next start on. */
+    public void archiveInto(SimulatedBucket shared) {
+        bucket = Optional.of(shared);
+    }
+
     public boolean isUp() {
         return runtime != null;
     }
@@ -186,9 +192,15 @@ public final class UncheckedNode {
                         threads.background(),
                         network.transport(settings.nodeId(), loop),
                         prng.split(),
-                        new BothObservers(failures, observer),
+                        new BothObservers(
+                                failures,
+                                bucket.<ReplicaObserver>map(shared -> new BothObservers(observer, shared.newObserver()))
+                                        .orElse(observer)),
                         this::onFailed));
         runtime = started;
+        if (bucket.isPresent()) {
+            bucket.get().connect(id(), started, threads, this::onFailed);
+        }
         GuardedLoop guarded = new GuardedLoop(loop, this::onFailed);
         Load load = new Load(clock);
         reporter = new Reporter(guarded, started::api, load, new Reporter.Program("simulated", "", List.of()));

@@ -55,6 +55,9 @@ final class OfflineCommands {
     /** Lets the clients work for so many ms. */
     private final IntConsumer work;
 
+    /** Runs while all nodes are down, before they start in another life. */
+    private final Runnable onNewLife;
+
     private final List<Shelf> backups = new ArrayList<>();
     private final List<Shelf> restored = new ArrayList<>();
 
@@ -62,12 +65,18 @@ final class OfflineCommands {
     private final List<Shelf> beforeRecoveries = new ArrayList<>();
 
     OfflineCommands(
-            UncheckedCluster cluster, ClusterClients clients, Faults faults, VoterChecker voters, IntConsumer work) {
+            UncheckedCluster cluster,
+            ClusterClients clients,
+            Faults faults,
+            VoterChecker voters,
+            IntConsumer work,
+            Runnable onNewLife) {
         this.cluster = cluster;
         this.clients = clients;
         this.faults = faults;
         this.voters = voters;
         this.work = work;
+        this.onNewLife = onNewLife;
     }
 
     private List<UncheckedNode> withDirectory() {
@@ -140,6 +149,7 @@ final class OfflineCommands {
             node.mount(copy.copy(cluster.prng.nextLong()));
             adopt(node);
         });
+        onNewLife.run();
         faults.resetLost(backup.lost());
         clients.goBackTo(backup.promises());
         cluster.sightings.met(restored.contains(backup) ? RareState.BACKUP_RESTORED_AGAIN : RareState.BACKUP_RESTORED);
@@ -275,6 +285,7 @@ final class OfflineCommands {
         });
         cluster.sightings.met(hasRecovered() ? RareState.RECOVERED_AGAIN : RareState.RECOVERED);
         beforeRecoveries.add(now);
+        onNewLife.run();
         faults.resetLost(Set.of());
         clients.goBackTo(from.promises());
         clients.believe(plan);

@@ -38,6 +38,8 @@ public final class OperatorRun {
     private static final long COMPACTION_SALT = 0x5461626C65L;
     private static final int COMPACTION_IN_ONE_RUN_OF = 3;
     private static final long TRANSACTION_SALT = 0x5472616E73L;
+    private static final long ARCHIVE_SALT = 0x4275636B6574L;
+    private static final int ARCHIVE_IN_ONE_RUN_OF = 3;
     private static final int STATUS_EVERY_STEPS = 12;
     private static final int MEND_EVERY_MILLIS = 400;
     private static final int WHOLE_WITHIN_MILLIS = 40_000;
@@ -61,11 +63,12 @@ public final class OperatorRun {
     private final HealthChecker health;
     private final Commands commands;
     private final OfflineCommands offline;
+    private final Optional<OperatorArchive> archive;
     private final int founders;
     private final boolean compacts;
     private long slowestConvergenceMillis;
 
-    private OperatorRun(long seed, boolean compacts, boolean transacts, Timeline timeline) {
+    private OperatorRun(long seed, boolean compacts, boolean transacts, boolean archives, Timeline timeline) {
         this.compacts = compacts;
         Prng prng = new Prng(seed);
         SimulationOptions options =
@@ -77,7 +80,9 @@ public final class OperatorRun {
         voters = new VoterChecker(cluster, faults);
         health = new HealthChecker(cluster, faults);
         commands = new Commands(cluster, clients, faults, compacts);
-        offline = new OfflineCommands(cluster, clients, faults, voters, this::work);
+        archive = archives ? Optional.of(new OperatorArchive(cluster, faults, timeline)) : Optional.empty();
+        offline = new OfflineCommands(
+                cluster, clients, faults, voters, this::work, () -> archive.ifPresent(OperatorArchive::onNewLife));
         cluster.nodes.forEach(node -> node.observe(voters));
     }
 
@@ -88,22 +93,27 @@ public final class OperatorRun {
 
     /** @throws Violation at the first broken promise */
     public static SimulationReport run(long seed, Timeline timeline) {
-        return run(seed, drawsCompaction(seed), drawsTransactions(seed), timeline);
+        return run(seed, drawsCompaction(seed), drawsTransactions(seed), drawsArchive(seed), timeline);
     }
 
     /** Gives the seed transactions, whether it draws them or not. */
     public static SimulationReport runWithTransactions(long seed, Timeline timeline) {
-        return run(seed, drawsCompaction(seed), true, timeline);
+        return run(seed, drawsCompaction(seed), true, drawsArchive(seed), timeline);
     }
 
     /** @param compacts whether most topics are compacted */
-    public static SimulationReport run(long seed, boolean compacts, boolean transacts, Timeline timeline) {
-        return new OperatorRun(seed, compacts, transacts, timeline).run(seed);
+    public static SimulationReport run(
+            long seed, boolean compacts, boolean transacts, boolean archives, Timeline timeline) {
+        return new OperatorRun(seed, compacts, transacts, archives, timeline).run(seed);
     }
 
     /** Half of the seeds have transactions. */
     public static boolean drawsTransactions(long seed) {
         return new Prng(seed ^ TRANSACTION_SALT).nextInt(2) == 0;
+    }
+
+    public static boolean drawsArchive(long seed) {
+        return new Prng(seed ^ ARCHIVE_SALT).nextInt(ARCHIVE_IN_ONE_RUN_OF) == 0;
     }
 
     private static boolean drawsCompaction(long seed) {
@@ -117,8 +127,12 @@ public final class OperatorRun {
 
     public static String describe(long seed, boolean forcesTransactions) {
         Timeline timeline = new Timeline(true);
-        OperatorRun run =
-                new OperatorRun(seed, drawsCompaction(seed), forcesTransactions || drawsTransactions(seed), timeline);
+        OperatorRun run = new OperatorRun(
+                seed,
+                drawsCompaction(seed),
+                forcesTransactions || drawsTransactions(seed),
+                drawsArchive(seed),
+                timeline);
         String outcome;
         try {
             outcome = run.run(seed).toString();
@@ -138,7 +152,11 @@ public final class OperatorRun {
                 }
                 makeWhole();
             }
-            loseOneNode();
+            if (archive.isPresent() && cluster.oneIn(4)) {
+                archive.get().runTwin();
+            } else {
+                loseOneNode();
+            }
         } catch (RuntimeException bug) {
             throw new Violation(Invariant.NODE_STAYS_UP, "a start or a command failed with " + bug, bug);
         }
@@ -171,7 +189,7 @@ public final class OperatorRun {
         cluster.await(
                 "a leader", () -> cluster.leaderOf(GroupName.METADATA.groupId()).isPresent());
         // A founder that has died keeps the new features off.
-        if (compacts && victim.isEmpty()) {
+        if ((compacts || archive.isPresent()) && victim.isEmpty()) {
             cluster.await(
                     "the feature of compaction",
                     () -> cluster.registry().orElseThrow().featureLevel() >= Feature.COMPACTION.level());
@@ -186,6 +204,7 @@ public final class OperatorRun {
     }
 
     private void troubles() {
+        archive.ifPresent(OperatorArchive::beginFaults);
         if (cluster.oneIn(2)) {
             boolean isCareless = cluster.oneIn(3);
             offline.backUp(() -> {
@@ -247,6 +266,7 @@ public final class OperatorRun {
     // ---- when the faults end
 
     private void makeWhole() {
+        archive.ifPresent(OperatorArchive::endFaults);
         faults.end();
         long since = cluster.time.nowMillis();
         long settledSince = since + 1;
@@ -277,6 +297,7 @@ public final class OperatorRun {
         faults.resetLost(Set.of());
         voters.onWhole(List.copyOf(health.wantedVoters().keySet()));
         clients.check();
+        archive.ifPresent(OperatorArchive::awaitReceipt);
     }
 
     /** Starts, readmits and undrains the members, and switches off the other machines. */

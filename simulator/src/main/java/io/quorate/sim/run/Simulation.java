@@ -7,6 +7,7 @@ import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.InstallSnapshot;
+import io.quorate.sim.archive.ArchivedRun;
 import io.quorate.sim.check.ClusterChecker;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.consumer.ClassicGroup;
@@ -80,6 +81,7 @@ public final class Simulation {
     private static final long USER_SALT = 0x5573657273L;
     private static final long TABLE_SALT = 0x5461626C65L;
     private static final long TRANSACTION_SALT = 0x436F6D6D6974L;
+    private static final long ARCHIVE_SALT = 0x4275636B6574L;
     private static final int LATE_EXCHANGE_PERMILLE = 120;
     private static final long PLOT_SALT = 0x506C6F744FL;
     private static final long EARLIER_SALT = 0x4561726C696572L;
@@ -108,6 +110,7 @@ public final class Simulation {
     private final Optional<ClosedCluster> users;
     private final Optional<CompactedTopic> table;
     private final Optional<TransactionClients> transactions;
+    private final Optional<ArchivedRun> archive;
     private final Convergence convergence;
     private long events;
 
@@ -119,8 +122,12 @@ public final class Simulation {
         SimulationOptions drawn =
                 scenario.plot().shape(SimulationOptions.draw(prng.split(), scenario.allReductions()), plotPrng.split());
         Prng transactionPrng = new Prng(scenario.seed() ^ TRANSACTION_SALT);
+        Prng archivePrng = new Prng(scenario.seed() ^ ARCHIVE_SALT);
         if (scenario.hasCompaction()) {
             options = drawn.compacting(tablePrng);
+        } else if (scenario.hasArchive()) {
+            options = (scenario.hasTransactions() ? drawn.transacting(transactionPrng, scenario.reductions()) : drawn)
+                    .archiving(archivePrng);
         } else {
             options = scenario.hasTransactions() ? drawn.transacting(transactionPrng, scenario.reductions()) : drawn;
         }
@@ -196,6 +203,10 @@ public final class Simulation {
                 ? Optional.of(new ClosedCluster(nodes, workload, clients, new Prng(scenario.seed() ^ USER_SALT)))
                 : Optional.empty();
         users.ifPresent(workload::add);
+        archive = scenario.hasArchive()
+                ? Optional.of(new ArchivedRun(nodes, workload, clients, timeline, archivePrng))
+                : Optional.empty();
+        archive.ifPresent(workload::add);
         table = scenario.hasCompaction()
                 ? Optional.of(new CompactedTopic(nodes, clients, trueTime, tablePrng, this::onSettingChange))
                 : Optional.empty();
@@ -293,9 +304,11 @@ public final class Simulation {
             consumers.ifPresent(groups -> giveHeadStart(groups::wantHeadStart));
             table.ifPresent(topic -> giveHeadStart(topic::wantsHeadStart));
             transactions.ifPresent(writers -> giveHeadStart(writers::wantHeadStart));
+            archive.ifPresent(bucket -> giveHeadStart(bucket::wantsHeadStart));
         }
         users.ifPresent(cluster -> giveHeadStart(cluster::wantsHeadStart));
         faults.start(scenario.faults());
+        archive.ifPresent(ArchivedRun::beginFaults);
         int endMillis = scenario.faultyMillis().orElse((int) time.nowMillis() + options.faultyMillis());
         runUntil(Math.max(time.nowNanos(), endMillis * 1_000_000L));
         workload.finish();
@@ -321,7 +334,7 @@ public final class Simulation {
                 sightings);
     }
 
-    /** Holds the faults back until the groups, users, compacted topics or transactions work. Otherwise they would often end before that. */
+    /** Holds the faults back until the groups, users, compacted topics, transactions or the archive work. Otherwise they would often end before that. */
     private void giveHeadStart(BooleanSupplier wanted) {
         long firstScriptedNanos = scenario.faults().orElse(List.of()).stream()
                 .mapToLong(Fault::atNanos)

@@ -20,6 +20,7 @@ import java.util.Set;
  *   consumer-groups
  *   compaction
  *   transactions
+ *   archive
  *   faulty-millis 1800
  *   fault 1234567890 CRASH node=2 down=300 recovery=-1
  *   no-faults                                              an empty script
@@ -31,6 +32,7 @@ import java.util.Set;
  * @param hasConsumerGroups whether consumer groups read the topics
  * @param hasCompaction whether the first topic is compacted
  * @param hasTransactions whether some writers use transactions
+ * @param hasArchive whether the nodes have a bucket
  * @param faultyMillis how long faults last, in virtual time; empty: the seed decides
  * @param faults       the script; empty: the seed decides
  */
@@ -41,6 +43,7 @@ public record Scenario(
         boolean hasConsumerGroups,
         boolean hasCompaction,
         boolean hasTransactions,
+        boolean hasArchive,
         OptionalInt faultyMillis,
         Optional<List<Fault>> faults) {
     private static final long CONSUMERS_SALT = 0x436F6E73756D65L;
@@ -49,6 +52,8 @@ public record Scenario(
     private static final int COMPACTION_IN_ONE_RUN_OF = 4;
     private static final long TRANSACTIONS_SALT = 0x41746F6D6963L;
     private static final int TRANSACTIONS_IN_ONE_RUN_OF = 3;
+    private static final long ARCHIVE_SALT = 0x41726368697665L;
+    private static final int ARCHIVE_IN_ONE_RUN_OF = 4;
 
     public Scenario {
         reductions = reductions.isEmpty() ? EnumSet.noneOf(Reduction.class) : EnumSet.copyOf(reductions);
@@ -56,9 +61,9 @@ public record Scenario(
         hasTransactions |= plot.needsTransactions();
     }
 
-    /** A scenario without a plot, consumer groups, compaction and transactions. */
+    /** A scenario without a plot, consumer groups, compaction, transactions and archive. */
     public Scenario(long seed, Set<Reduction> reductions, OptionalInt faultyMillis, Optional<List<Fault>> faults) {
-        this(seed, reductions, Plot.NONE, false, false, false, faultyMillis, faults);
+        this(seed, reductions, Plot.NONE, false, false, false, false, faultyMillis, faults);
     }
 
     /** A scenario in which the seed decides everything. */
@@ -66,7 +71,8 @@ public record Scenario(
         return ofSeed(seed, Plot.drawnBy(seed))
                 .withConsumerGroups(new Prng(seed ^ CONSUMERS_SALT).nextInt(CONSUMERS_IN_ONE_RUN_OF) == 0)
                 .withCompaction(new Prng(seed ^ COMPACTION_SALT).nextInt(COMPACTION_IN_ONE_RUN_OF) == 0)
-                .withTransactions(new Prng(seed ^ TRANSACTIONS_SALT).nextInt(TRANSACTIONS_IN_ONE_RUN_OF) == 0);
+                .withTransactions(new Prng(seed ^ TRANSACTIONS_SALT).nextInt(TRANSACTIONS_IN_ONE_RUN_OF) == 0)
+                .withArchive(new Prng(seed ^ ARCHIVE_SALT).nextInt(ARCHIVE_IN_ONE_RUN_OF) == 0);
     }
 
     /** A scenario in which the seed decides everything except the plot. It has only the features that the plot needs. */
@@ -78,6 +84,7 @@ public record Scenario(
                 false,
                 false,
                 false,
+                false,
                 OptionalInt.empty(),
                 Optional.empty());
     }
@@ -85,16 +92,26 @@ public record Scenario(
     public Scenario with(Reduction reduction) {
         Set<Reduction> more = EnumSet.of(reduction);
         more.addAll(reductions);
-        return new Scenario(seed, more, plot, hasConsumerGroups, hasCompaction, hasTransactions, faultyMillis, faults);
+        return new Scenario(
+                seed, more, plot, hasConsumerGroups, hasCompaction, hasTransactions, hasArchive, faultyMillis, faults);
     }
 
     public Scenario withPlot(Plot other) {
         return new Scenario(
-                seed, reductions, other, hasConsumerGroups, hasCompaction, hasTransactions, faultyMillis, faults);
+                seed,
+                reductions,
+                other,
+                hasConsumerGroups,
+                hasCompaction,
+                hasTransactions,
+                hasArchive,
+                faultyMillis,
+                faults);
     }
 
     public Scenario withConsumerGroups(boolean wanted) {
-        return new Scenario(seed, reductions, plot, wanted, hasCompaction, hasTransactions, faultyMillis, faults);
+        return new Scenario(
+                seed, reductions, plot, wanted, hasCompaction, hasTransactions, hasArchive, faultyMillis, faults);
     }
 
     /** Has no effect with a plot that does not {@linkplain Plot#allowsHoles allow it}. */
@@ -106,6 +123,7 @@ public record Scenario(
                 hasConsumerGroups,
                 wanted && plot.allowsHoles(),
                 hasTransactions,
+                hasArchive,
                 faultyMillis,
                 faults);
     }
@@ -119,6 +137,20 @@ public record Scenario(
                 hasConsumerGroups,
                 hasCompaction,
                 wanted && plot.allowsHoles(),
+                hasArchive,
+                faultyMillis,
+                faults);
+    }
+
+    public Scenario withArchive(boolean wanted) {
+        return new Scenario(
+                seed,
+                reductions,
+                plot,
+                hasConsumerGroups,
+                hasCompaction,
+                hasTransactions,
+                wanted,
                 faultyMillis,
                 faults);
     }
@@ -127,7 +159,7 @@ public record Scenario(
     public Set<Reduction> allReductions() {
         return hasConsumerGroups || hasTransactions || plot == Plot.CLOSED_CLUSTER
                 ? with(Reduction.ONE_TOPIC).with(Reduction.ONE_PRODUCER).with(Reduction.NO_READERS).reductions
-                : hasCompaction ? with(Reduction.ONE_TOPIC).reductions : reductions;
+                : hasCompaction || hasArchive ? with(Reduction.ONE_TOPIC).reductions : reductions;
     }
 
     public Scenario withFaults(List<Fault> scripted) {
@@ -138,6 +170,7 @@ public record Scenario(
                 hasConsumerGroups,
                 hasCompaction,
                 hasTransactions,
+                hasArchive,
                 faultyMillis,
                 Optional.of(scripted));
     }
@@ -150,6 +183,7 @@ public record Scenario(
                 hasConsumerGroups,
                 hasCompaction,
                 hasTransactions,
+                hasArchive,
                 OptionalInt.of(millis),
                 faults);
     }
@@ -175,6 +209,7 @@ public record Scenario(
                             scenario.hasConsumerGroups,
                             scenario.hasCompaction,
                             scenario.hasTransactions,
+                            scenario.hasArchive,
                             scenario.faultyMillis,
                             scenario.faults);
                 case "without" -> {
@@ -186,6 +221,7 @@ public record Scenario(
                 case "consumer-groups" -> scenario = scenario.withConsumerGroups(true);
                 case "compaction" -> scenario = scenario.withCompaction(true);
                 case "transactions" -> scenario = scenario.withTransactions(true);
+                case "archive" -> scenario = scenario.withArchive(true);
                 case "faulty-millis" -> scenario = scenario.withFaultyMillis(Integer.parseInt(words[1]));
                 case "fault" -> {
                     isScripted = true;
@@ -216,6 +252,9 @@ public record Scenario(
         }
         if (hasTransactions) {
             text.append("transactions\n");
+        }
+        if (hasArchive) {
+            text.append("archive\n");
         }
         faultyMillis.ifPresent(
                 millis -> text.append("faulty-millis ").append(millis).append('\n'));

@@ -603,7 +603,15 @@ public record SimulationOptions(
      * trims, which would leave few records, and have right clocks.
      */
     public SimulationOptions compacting(Prng prng) {
-        int milder = pick(prng, 1, 3, 6, 6);
+        return forSteps(pick(prng, 1, 3, 6, 6), prng);
+    }
+
+    /** Like {@link #compacting}. A receipt needs all groups, but none of its steps is lost with a leader. */
+    public SimulationOptions archiving(Prng prng) {
+        return forSteps(pick(prng, 1, 2, 3, 6), prng);
+    }
+
+    private SimulationOptions forSteps(int milder, Prng prng) {
         return new SimulationOptions(
                 nodes,
                 topics,

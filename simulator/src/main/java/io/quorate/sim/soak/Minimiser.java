@@ -80,6 +80,9 @@ final class Minimiser {
         if (shortest.scenario().hasTransactions()) {
             attempt(shortest.scenario().withTransactions(false));
         }
+        if (shortest.scenario().hasArchive()) {
+            attempt(shortest.scenario().withArchive(false));
+        }
         for (Reduction reduction : Reduction.values()) {
             if (!shortest.scenario().reductions().contains(reduction)) {
                 attempt(shortest.scenario().with(reduction));

@@ -84,6 +84,11 @@ public final class VirtualExecutor implements Executor {
         this.spentNanos = spentNanos;
     }
 
+    /** The tasks that wait or run. */
+    int load() {
+        return tasks.size() + (busy ? 1 : 0);
+    }
+
     public void kill() {
         dead = true;
         tasks.clear();

@@ -81,7 +81,7 @@ public final class SeedRun implements LongFunction<String> {
     public static final class WithOperator implements LongFunction<String> {
         @Override
         public String apply(long seed) {
-            return outcomeOf(() -> OperatorRun.run(seed, true, false, new Timeline(false)));
+            return outcomeOf(() -> OperatorRun.run(seed, true, false, false, new Timeline(false)));
         }
     }
 

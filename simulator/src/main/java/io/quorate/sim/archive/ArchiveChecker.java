@@ -1,0 +1,378 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.archive;
+
+import static io.quorate.sim.invariant.Violation.require;
+
+import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.cluster.archive.Receipt;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.cluster.restore.Folder;
+import io.quorate.node.cluster.restore.GroupCut;
+import io.quorate.node.cluster.restore.RestorePoint;
+import io.quorate.node.replication.archive.ArchiveManifest;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.coverage.Sightings;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.machine.SimulatedBucket;
+import io.quorate.sim.time.NodeClock;
+import io.quorate.sim.time.Timeline;
+import io.quorate.sim.time.VirtualTime;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** Owns the bucket of a run. It watches each change, and now and then works out a restore from the objects. */
+public final class ArchiveChecker implements SimulatedBucket.Watcher {
+    private static final int LOOK_MILLIS = 700;
+
+    /** With right clocks, a receipt's time is at most this much too late. */
+    private static final int EARLY_MILLIS = 250;
+
+    /** With right clocks, the time of a node is at most this far from the true time. */
+    private static final int SKEW_MILLIS = 1_250;
+
+    private final VirtualTime time;
+    private final Prng prng;
+    private final Sightings sightings;
+    private final Consumer<Runnable> judge;
+    private final BooleanSupplier areClocksRight;
+    private final SimulatedBucket bucket;
+    private final RestoreChecker restores;
+
+    /** By group id. */
+    private final Map<Long, AppliedEntries> groups = new TreeMap<>();
+
+    /** The folders of earlier lives, each as the start of its keys. */
+    private final Set<String> closed = new TreeSet<>();
+
+    /** The folders of groups that have changed since the last look. */
+    private final Set<String> changed = new TreeSet<>();
+
+    /** By the folder of a group: its objects when its present leader last wrote a manifest. */
+    private final Map<String, ArchivedLog> atLastManifest = new TreeMap<>();
+
+    /** That of the newest receipt of the present life; 0 if it has none. */
+    private long folder;
+
+    private long untilMillis;
+    private int receipts;
+    private boolean hasDeleted;
+    private boolean mayHaveGaps;
+
+    /**
+     * @param judge runs a check, and ends the run if that throws
+     * @param areClocksRight whether all clocks have been right so far
+     */
+    public ArchiveChecker(
+            VirtualTime time,
+            Prng prng,
+            Sightings sightings,
+            Timeline timeline,
+            Consumer<Runnable> judge,
+            BooleanSupplier areClocksRight) {
+        this.time = time;
+        this.prng = prng;
+        this.sightings = sightings;
+        this.judge = judge;
+        this.areClocksRight = areClocksRight;
+        this.restores = new RestoreChecker(sightings);
+        this.bucket = new SimulatedBucket(time, prng.split(), sightings, timeline, this);
+    }
+
+    public SimulatedBucket bucket() {
+        return bucket;
+    }
+
+    private long now() {
+        return NodeClock.START_MILLIS + time.nowMillis();
+    }
+
+    private AppliedEntries appliedIn(long groupId) {
+        return groups.computeIfAbsent(groupId, AppliedEntries::new);
+    }
+
+    /** Counts the receipts that state a time. */
+    public int receipts() {
+        return receipts;
+    }
+
+    /** The time of the newest receipt of the present life. */
+    public long untilMillis() {
+        return untilMillis;
+    }
+
+    /** All nodes are down, and will start in another life, or as twins. The folders so far are not theirs. */
+    public void onNewLife() {
+        bucket.direct().list("", "").forEach(entry -> closed.add(entry.name()));
+        groups.values().forEach(AppliedEntries::onNewLife);
+        atLastManifest.clear();
+        folder = 0;
+        untilMillis = 0;
+    }
+
+    /** From now on, entries may be gone before they are archived. */
+    public void expectGaps() {
+        mayHaveGaps = true;
+    }
+
+    // ---- the nodes
+
+    @Override
+    public ReplicaObserver newObserver() {
+        Map<Long, EntryId> applied = new TreeMap<>();
+        return new ReplicaObserver() {
+            @Override
+            public void onRestored(long groupId, EntryId last) {
+                applied.put(groupId, last);
+                appliedIn(groupId).onRestored(last);
+            }
+
+            @Override
+            public void onApplied(long groupId, LogEntry entry) {
+                EntryId previous = Objects.requireNonNullElse(applied.put(groupId, entry.id()), EntryId.NONE);
+                appliedIn(groupId).onApplied(new AppliedEntries.Applied(entry, previous, now()));
+            }
+
+            @Override
+            public void onSnapshot(long groupId, EntryId last, Payload state) {
+                appliedIn(groupId).onSnapshot(last, state);
+            }
+
+            @Override
+            public void onSpaceLevel(SpaceLevel level) {
+                mayHaveGaps |= level != SpaceLevel.PLENTY;
+            }
+        };
+    }
+
+    @Override
+    public void onAsked(int node, String key) {
+        if (closed.contains(key.substring(0, key.indexOf('/') + 1))) {
+            judge.accept(() -> {
+                throw Violation.of(Invariant.LIFE_KEEPS_TO_ITS_FOLDER, "n%d writes or deletes %s", node, key);
+            });
+        }
+    }
+
+    @Override
+    public void onPut(String key, boolean isAnswered) {
+        BucketShelf shelf = shelfOf(key);
+        String name = key.substring(key.lastIndexOf('/') + 1);
+        if (closed.contains(BucketShelf.nameOf(shelf.folder()))) {
+            return;
+        }
+        if (shelf.group().equals(BucketShelf.RECEIPTS)) {
+            Receipt.ofName(name).filter(receipt -> receipt.untilMillis() > 0).ifPresent(receipt -> {
+                folder = shelf.folder();
+                untilMillis = receipt.untilMillis();
+                receipts++;
+                onChanged(key);
+            });
+        } else if (name.endsWith(Manifest.SUFFIX)) {
+            long term =
+                    appliedIn(Long.parseLong(shelf.group())).last(any -> true).term();
+            if (StepName.ofFile(name).orElseThrow().generation() < term) {
+                sightings.met(RareState.MANIFEST_OF_DEPOSED_LEADER);
+            } else if (isAnswered) {
+                atLastManifest.put(shelf.keyOf(""), ArchivedLog.list(shelf));
+            }
+            onChanged(key);
+        }
+    }
+
+    @Override
+    public void onDeleted(String key) {
+        hasDeleted = true;
+        onChanged(key);
+    }
+
+    private BucketShelf shelfOf(String key) {
+        String[] path = key.split("/");
+        return new BucketShelf(bucket.direct(), HexFormat.fromHexDigitsToLong(path[0]), path[1]);
+    }
+
+    private void onChanged(String key) {
+        if (changed.isEmpty()) {
+            time.schedule(1_000_000L * prng.nextInt(2 * LOOK_MILLIS), "look-at-bucket", () -> judge.accept(this::look));
+        }
+        changed.add(key.substring(0, key.lastIndexOf('/') + 1));
+    }
+
+    // ---- checks
+
+    private void look() {
+        List<String> folders = List.copyOf(changed);
+        changed.clear();
+        Folder life = folder == 0 ? null : Folder.read(bucket.direct(), folder).orElse(null);
+        require(folder == 0 || life != null, Invariant.KEPT_TIME_IS_RESTORABLE, "all receipts are deleted");
+        if (life == null) {
+            return;
+        }
+        folders.stream()
+                .map(this::shelfOf)
+                .filter(shelf -> shelf.folder() == folder && !shelf.group().equals(BucketShelf.RECEIPTS))
+                .filter(shelf -> life.last().getEndsList().stream()
+                        .anyMatch(end -> Long.toString(end.getGroupId()).equals(shelf.group())))
+                .forEach(this::checkNewestManifest);
+        check(life, drawTime(life));
+    }
+
+    /** The next leader continues it. */
+    private void checkNewestManifest(BucketShelf shelf) {
+        ArchiveManifest newest = ArchivedLog.list(shelf).newestManifest();
+        checkPacks(shelf, newest.base().packs(), "the manifest " + newest.name());
+        newest.snapshot().ifPresent(at -> checkObject(shelf.keyOf(at.name(Manifest.SNAPSHOT_SUFFIX)), newest.name()));
+    }
+
+    private void checkPacks(BucketShelf shelf, List<Pack> packs, String owner) {
+        packs.forEach(pack -> pack.location().ifPresent(at -> checkObject(shelf.keyOfPack(at), owner)));
+    }
+
+    /** Checks packs of a base that a replica holds. */
+    public void checkPacks(long groupId, List<Pack> packs, String owner) {
+        checkPacks(new BucketShelf(bucket.direct(), folder, groupId), packs, owner);
+    }
+
+    private void checkObject(String key, String owner) {
+        require(bucket.objects().containsKey(key), Invariant.BASE_HAS_ITS_OBJECTS, "%s needs %s", owner, key);
+    }
+
+    /** Empty stands for the last receipt. A deletion threatens the oldest time most. */
+    private OptionalLong drawTime(Folder life) {
+        long oldest = Math.max(life.fromMillis(), now() - bucket.keepMillis() + EARLY_MILLIS);
+        boolean wantsOldest = hasDeleted && prng.nextInt(3) > 0;
+        hasDeleted = false;
+        if (!areClocksRight.getAsBoolean() || oldest > life.untilMillis() || (!wantsOldest && prng.nextInt(2) == 0)) {
+            return OptionalLong.empty();
+        }
+        if (wantsOldest) {
+            sightings.met(RareState.OLDEST_TIME_RESTORED_AFTER_DELETION);
+        }
+        return OptionalLong.of(wantsOldest ? oldest : oldest + prng.nextInt((int) (life.untilMillis() - oldest) + 1));
+    }
+
+    private void check(Folder life, OptionalLong atMillis) {
+        try {
+            check(RestorePoint.find(life, atMillis, RestorePoint.Workers.ONE));
+        } catch (RecoveryRefusedException refused) {
+            if (!mayHaveGaps) {
+                throw unrestorable(life, atMillis, refused);
+            }
+            sightings.met(RareState.TIME_IN_GAP_REFUSED);
+        } catch (RuntimeException failure) {
+            throw unrestorable(life, atMillis, failure);
+        }
+    }
+
+    private Violation unrestorable(Folder life, OptionalLong atMillis, RuntimeException cause) {
+        return new Violation(
+                Invariant.KEPT_TIME_IS_RESTORABLE,
+                "at " + time.nowMillis() + " ms, with keep " + bucket.keepMillis() + ", a restore to "
+                        + (atMillis.orElse(life.untilMillis()) - NodeClock.START_MILLIS) + " ms fails: " + cause,
+                cause);
+    }
+
+    private void check(RestorePoint point) {
+        Map<GroupName, TrueLog> logs = new LinkedHashMap<>();
+        for (GroupCut cut : point.cuts()) {
+            AppliedEntries applied = appliedIn(cut.name().groupId());
+            TrueLog log = restores.check(cut, applied);
+            logs.put(cut.name(), log);
+            // A topic that is deleted may lack its last interval.
+            if (areClocksRight.getAsBoolean() && cut.isVouched()) {
+                checkTime(cut.name(), log, applied, point.millis());
+            }
+            if (cut.isVouched()) {
+                checkPacks(cut.log().shelf(), cut.manifest().base().packs(), "a restore");
+            }
+        }
+        require(
+                logs.size() == 1 + point.registry().allPartitions().size(),
+                Invariant.RESTORE_HAS_ALL_BEFORE_ITS_TIME,
+                "a restore has only the groups %s",
+                logs.keySet());
+    }
+
+    private void checkTime(GroupName name, TrueLog log, AppliedEntries applied, long atMillis) {
+        EntryId needed = applied.last(each -> each.entry().timestampMillis() > 0
+                && each.millis()
+                        < atMillis - (each.entry().timestampMillis() <= atMillis ? EARLY_MILLIS : SKEW_MILLIS));
+        // A later break of the group may have given the entry up.
+        require(
+                log.has(needed)
+                        || Breaks.lieBetween(
+                                needed.term(), applied.last(any -> true).term()),
+                Invariant.RESTORE_HAS_ALL_BEFORE_ITS_TIME,
+                "a restore to %d ms gives %s the entries up to index %d, and not %s",
+                atMillis - NodeClock.START_MILLIS,
+                name,
+                log.lastIndex(),
+                needed);
+        long latestMillis =
+                log.entries().stream().mapToLong(LogEntry::timestampMillis).reduce(0, Math::max);
+        require(
+                latestMillis <= atMillis + 2 * SKEW_MILLIS,
+                Invariant.KEPT_TIME_IS_RESTORABLE,
+                "a restore to %d ms gives %s an entry of %d ms",
+                atMillis - NodeClock.START_MILLIS,
+                name,
+                latestMillis - NodeClock.START_MILLIS);
+    }
+
+    // ---- after the faults
+
+    /** The keys of the objects that must go once they have expired: those that a manifest has replaced, and deleted groups. */
+    public List<String> findObsolete() {
+        ArchiveReceipt last = Folder.read(bucket.direct(), folder).orElseThrow().last();
+        Set<String> kept = new TreeSet<>(List.of(BucketShelf.RECEIPTS));
+        last.getEndsList().forEach(end -> kept.add(Long.toString(end.getGroupId())));
+        List<String> obsolete = new ArrayList<>();
+        for (String key : bucket.objects().keySet()) {
+            BucketShelf shelf = shelfOf(key);
+            if (shelf.folder() == folder
+                    && !kept.contains(shelf.group())
+                    && Long.parseLong(shelf.group()) < last.getNextGroupId()) {
+                obsolete.add(key);
+            }
+        }
+        for (ArchivedLog log : atLastManifest.values()) {
+            if (log.shelf().folder() == folder
+                    && log.manifests().stream().limit(1).allMatch(item -> isThere(log, item))) {
+                ArchiveManifest newest = log.newestManifest();
+                log.items().stream()
+                        .filter(item -> item.at().step().compareTo(newest.base().name()) < 0
+                                && !newest.needs().test(item)
+                                && (!item.hasEntries() || item.at().lastIndex() <= newest.snapshotIndex()))
+                        .forEach(item -> obsolete.add(log.shelf().keyOf(item.name())));
+            }
+        }
+        return obsolete;
+    }
+
+    private boolean isThere(ArchivedLog log, ArchivedLog.Item item) {
+        return bucket.objects().containsKey(log.shelf().keyOf(item.name()));
+    }
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.archive;
+
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.NodeId;
+import io.quorate.sim.check.GroupOracle;
+import io.quorate.sim.machine.SimulatedBucket;
+import io.quorate.sim.machine.SimulatedNode;
+import io.quorate.sim.time.NodeClock;
+import io.quorate.sim.time.Timeline;
+import io.quorate.sim.workload.Clients;
+import io.quorate.sim.workload.Workload;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Gives the nodes of a run an archive. After the faults, three things must follow each other:
+ *
+ * <ol>
+ *   <li>The writers finish, in some runs without the bucket.
+ *   <li>A receipt covers all that they have written.
+ *   <li>In some runs, the objects that were obsolete by then go.
+ * </ol>
+ */
+public final class ArchivedRun implements Workload.Addition {
+    private static final int HEAD_START_MILLIS_MAX = 4_000;
+    private static final int LOOK_MILLIS = 300;
+
+    private final List<SimulatedNode> nodes;
+    private final Workload workload;
+    private final Clients clients;
+    private final ArchiveChecker checker;
+    private final Outages outages;
+    private final boolean endsWithoutBucket;
+    private final boolean awaitsDeletions;
+
+    /** The number of receipts when the writers had finished; -1 before. */
+    private int receiptsBefore = -1;
+
+    private long finishedMillis;
+    private Optional<List<String>> obsolete = Optional.empty();
+
+    public ArchivedRun(List<SimulatedNode> nodes, Workload workload, Clients clients, Timeline timeline, Prng prng) {
+        this.nodes = nodes;
+        this.workload = workload;
+        this.clients = clients;
+        checker = new ArchiveChecker(
+                clients.time(),
+                prng.split(),
+                clients.sightings(),
+                timeline,
+                clients.verdict()::judge,
+                () -> areRight(nodes));
+        outages = new Outages(checker.bucket(), clients.time(), nodes.size(), prng.split());
+        endsWithoutBucket = prng.nextInt(4) == 0;
+        awaitsDeletions = prng.nextInt(2) == 0;
+        nodes.forEach(node -> node.archiveInto(checker.bucket()));
+    }
+
+    private static boolean areRight(List<SimulatedNode> nodes) {
+        return nodes.stream().allMatch(node -> node.clock().isRight());
+    }
+
+    /** The archive begins only once all nodes have been up. */
+    public boolean wantsHeadStart() {
+        return checker.receipts() == 0 && clients.time().nowMillis() < HEAD_START_MILLIS_MAX;
+    }
+
+    public void beginFaults() {
+        outages.start();
+    }
+
+    @Override
+    public void start() {
+        checkHeldBases();
+        clients.after(LOOK_MILLIS, "look-at-bases", this::start);
+    }
+
+    /** The base of each voter can still become that of its group. */
+    private void checkHeldBases() {
+        for (GroupOracle group : clients.checker().oracles()) {
+            for (NodeId member : clients.checker().replicas(group.groupId())) {
+                checker.checkPacks(
+                        group.groupId(),
+                        group.bases().manifestOf(member).packsAfter(group.lowWatermark()),
+                        "the base of " + member);
+            }
+        }
+    }
+
+    @Override
+    public void finish() {
+        outages.stop();
+        if (endsWithoutBucket) {
+            checker.bucket().beginOutage(SimulatedBucket.ALL);
+        }
+    }
+
+    @Override
+    public void checkAgain() {
+        receiptsBefore = -1;
+    }
+
+    @Override
+    public List<String> unfinished() {
+        if (receiptsBefore < 0) {
+            if (!workload.writersAndOperatorsAreDone()) {
+                return endsWithoutBucket ? List.of("the bucket stays away until the writers are done") : List.of();
+            }
+            outages.stop();
+            receiptsBefore = checker.receipts();
+            finishedMillis = NodeClock.START_MILLIS + clients.time().nowMillis();
+        }
+        // The time of a receipt lags, so only the first wait is for that.
+        boolean awaitsTime = obsolete.isEmpty() && areRight(nodes);
+        if (checker.receipts() == receiptsBefore || (awaitsTime && checker.untilMillis() < finishedMillis)) {
+            return List.of("no receipt follows");
+        }
+        if (obsolete.isEmpty()) {
+            obsolete = Optional.of(awaitsDeletions && areRight(nodes) ? checker.findObsolete() : List.of());
+        }
+        return obsolete.get().stream()
+                .filter(checker.bucket().objects()::containsKey)
+                .limit(1)
+                .map(key -> "the bucket keeps " + key)
+                .toList();
+    }
+}

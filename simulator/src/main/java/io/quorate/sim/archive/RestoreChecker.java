@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.archive;
+
+import static io.quorate.sim.invariant.Violation.require;
+
+import io.quorate.logstore.Snapshot;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.cluster.restore.GroupCut;
+import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.sim.check.TableOracle;
+import io.quorate.sim.check.TableOracle.Written;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.coverage.Sightings;
+import io.quorate.sim.invariant.Invariant;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** Checks that the objects from which a group is restored have a history that its replicas have applied. */
+final class RestoreChecker {
+    /** The keys of the manifests whose content is checked. Objects never change. */
+    private final Set<String> checked = new TreeSet<>();
+
+    private final Sightings sightings;
+
+    RestoreChecker(Sightings sightings) {
+        this.sightings = sightings;
+    }
+
+    /** Returns the history that the cut gives its group. */
+    TrueLog check(GroupCut cut, AppliedEntries applied) {
+        Optional<Snapshot> snapshot = cut.snapshot();
+        List<LogEntry> tail = new ArrayList<>();
+        cut.forEachEntry(tail::add);
+        EntryId start = snapshot.map(Snapshot::last).orElse(EntryId.NONE);
+        TrueLog log =
+                applied.upTo(tail.isEmpty() ? start : tail.get(tail.size() - 1).id());
+        require(
+                log.lastIndex() == cut.lastIndex()
+                        && log.has(start)
+                        && log.has(cut.manifest().base().lastEntry())
+                        && (log.entries().isEmpty() || log.nextOffset() == cut.nextOffset()),
+                Invariant.ARCHIVE_HAS_THE_HISTORY,
+                "%s is cut at index %d and offset %d, which does not follow from the manifest %s",
+                cut.name(),
+                cut.lastIndex(),
+                cut.nextOffset(),
+                cut.manifest().name());
+        for (LogEntry entry : tail) {
+            LogEntry original = log.at(entry.index());
+            require(
+                    entry.equals(original) || (entry.id().equals(original.id()) && (isLoss(entry) || isLoss(original))),
+                    Invariant.ARCHIVE_HAS_THE_HISTORY,
+                    "the archive of %s has %s in place of %s",
+                    cut.name(),
+                    entry,
+                    original);
+        }
+        snapshot.ifPresent(found -> require(
+                applied.stateAfter(start).orElse(found.state()).equals(found.state())
+                        && found.nextOffset() <= cut.manifest().base().floor(),
+                Invariant.ARCHIVE_HAS_THE_HISTORY,
+                "the archive of %s has a wrong snapshot of %s",
+                cut.name(),
+                start));
+        if (checked.add(cut.log().shelf().keyOf(cut.manifest().name()))) {
+            checkBase(cut, log.upTo(cut.manifest().base().lastEntry().index()));
+        }
+        return log;
+    }
+
+    /** An accepted loss leaves nothing of a command. */
+    private static boolean isLoss(LogEntry entry) {
+        return LossMarker.isOne(entry) || (entry.type() == EntryType.NO_OP && entry.timestampMillis() > 0);
+    }
+
+    /** @param log ends with the base's last entry */
+    private void checkBase(GroupCut cut, TrueLog log) {
+        Manifest manifest = cut.manifest().base();
+        if (manifest.floor() == 0 || log.origin().index() > 0) {
+            return;
+        }
+        require(
+                manifest.startOffset() <= log.lowWatermark(),
+                Invariant.ARCHIVE_HAS_THE_HISTORY,
+                "the archive of %s begins at offset %d, above the low-water mark %d",
+                cut.name(),
+                manifest.startOffset(),
+                log.lowWatermark());
+        Map<Long, Written> stored = new TreeMap<>();
+        BitSet lost = new BitSet();
+        Base base = new Base(cut.log().shelf(), manifest);
+        for (List<StoredBatch> next = base.read(0, Integer.MAX_VALUE);
+                !next.isEmpty();
+                next = base.read(next.get(next.size() - 1).nextOffset(), Integer.MAX_VALUE)) {
+            next.forEach(batch -> recordsOf(batch, lost).forEach(record -> stored.put(record.offset(), record)));
+        }
+        List<Written> written = log.batches().stream()
+                .filter(batch -> batch.baseOffset() < manifest.floor() && batch.nextOffset() > manifest.startOffset())
+                .flatMap(batch -> recordsOf(batch, lost).stream())
+                .filter(record -> record.offset() >= manifest.startOffset())
+                .toList();
+        Predicate<Written> mayBeGone =
+                manifest.packs().stream().allMatch(Pack::isVerbatim) && manifest.sweptOffset() == 0
+                        ? record -> false
+                        : compactedAway(log, written, manifest).or(record -> lost.length() > record.offset());
+        for (Written record : written) {
+            Written found = stored.get(record.offset());
+            require(
+                    lost.get((int) record.offset()) || (found == null ? mayBeGone.test(record) : found.equals(record)),
+                    Invariant.ARCHIVE_HAS_THE_HISTORY,
+                    "the base %s of %s has %s in place of %s",
+                    cut.manifest().name(),
+                    cut.name(),
+                    found,
+                    record);
+        }
+        if (!stored.isEmpty()) {
+            sightings.met(
+                    manifest.sweptOffset() > 0
+                            ? RareState.RESTORED_FROM_SWEPT_BASE
+                            : RareState.RESTORED_FROM_FULL_PACKS);
+        }
+    }
+
+    /** @param lost gets the offsets of a loss marker, which has no records here */
+    private static List<Written> recordsOf(StoredBatch batch, BitSet lost) {
+        // A pack may cut the marker of a large loss into pieces.
+        List<Written> records = TableOracle.recordsOf(batch);
+        if (records.get(0).headers().startsWith("quorate.lost")) {
+            lost.set((int) batch.baseOffset(), (int) batch.nextOffset());
+            return List.of();
+        }
+        return records;
+    }
+
+    private static Predicate<Written> compactedAway(TrueLog log, List<Written> written, Manifest manifest) {
+        BitSet aborted = new BitSet();
+        log.transactions().stream()
+                .filter(part -> !part.commits)
+                .flatMap(part -> part.entries.stream())
+                .forEach(batch -> aborted.set((int) batch.baseOffset(), (int) batch.nextOffset()));
+        Map<String, Long> latest = new TreeMap<>();
+        for (Written record : written) {
+            if (record.key() != null && !aborted.get((int) record.offset())) {
+                latest.put(record.key(), record.offset());
+            }
+        }
+        return record -> aborted.get((int) record.offset())
+                || (record.key() != null && latest.getOrDefault(record.key(), 0L) > record.offset())
+                || (record.isTombstone() && record.offset() < manifest.horizon());
+    }
+}
