@@ -48,6 +48,7 @@ final class DevCluster {
 
     private static final Duration PROBE_PATIENCE = Duration.ofSeconds(2);
     private static final long PROBE_PAUSE_MILLIS = 20;
+    private static final String ARCHIVE_INTERVAL = "5s";
 
     private final Terminal terminal;
     private final StartOptions options;
@@ -101,6 +102,12 @@ final class DevCluster {
         String clusterId = directory.clusterId(home, options.nodes);
         Map<String, String> settings = new TreeMap<>(options.settings);
         settings.put("unsafe.fault_injection", "true");
+        if (hasOwnArchive()) {
+            settings.put("archive.url", directory.createArchive(home).toString());
+            settings.putIfAbsent("archive.interval_ms", ARCHIVE_INTERVAL);
+            // The archive keeps what the retention deletes, and shares its disk with the nodes.
+            settings.putIfAbsent("archive.keep", "1d");
+        }
         DevPlan plan = new DevPlan(
                 clusterId,
                 DevPlan.members(options.nodes, options.port, options.peerPort(), options.httpPort()),
@@ -244,6 +251,13 @@ final class DevCluster {
                 : "";
         say("http     " + String.join(", ", supervisor.httpAddresses()));
         say("kafka    " + String.join(",", supervisor.kafkaAddresses()));
+        if (hasOwnArchive()) {
+            Path home = directory.root().relativize(directory.home(options.ephemeral));
+            say("archive  " + shownDirectory.resolve(home).resolve("archive") + ", every "
+                    + options.settings
+                            .getOrDefault("archive.interval_ms", ARCHIVE_INTERVAL)
+                            .replaceAll("\\d$", "$0ms"));
+        }
         say("try      " + where + "echo hello | quorate append " + TypedCommand.name(topic) + "\n         quorate read "
                 + TypedCommand.name(topic)
                 + "\n         curl " + keys.map(DevTls::curlArguments).orElse("")
@@ -252,6 +266,10 @@ final class DevCluster {
                 + (needsDirOption() ? " --dir " + TypedCommand.argument(shownDirectory) : ""));
         openConsole(supervisor);
         say("Ctrl-C stops all nodes");
+    }
+
+    private boolean hasOwnArchive() {
+        return !options.noArchive && !options.settings.containsKey("archive.url");
     }
 
     private boolean needsDirOption() {

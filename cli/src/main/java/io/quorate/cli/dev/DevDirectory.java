@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -28,7 +29,7 @@ import java.util.stream.IntStream;
  * restart-N            asks that process to start node N again
  * isolated-N           node N is cut off from the others
  * logs/node-N.log      the output of node N
- * data/ or ephemeral/  cluster.txt (id, number of nodes), node-N.yaml, node-N/ (its data), tls/ (with --tls)
+ * data/ or ephemeral/  cluster.txt (id, number of nodes), node-N.yaml, node-N/ (its data), archive/, tls/ (with --tls)
  * </pre>
  */
 record DevDirectory(Path root) {
@@ -149,6 +150,17 @@ record DevDirectory(Path root) {
             Files.createDirectories(home);
             Files.writeString(file, clusterId + " " + nodes + "\n");
             return clusterId;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Creates the directory that all nodes archive into. It has the hashes of passwords, so it is private. */
+    Path createArchive(Path home) {
+        try {
+            return Files.createDirectories(
+                    home.resolve("archive"),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -36,6 +36,9 @@ final class StartOptions {
     @Option(names = "--ephemeral", description = "Begin empty, and delete all data when it stops.")
     boolean ephemeral;
 
+    @Option(names = "--no-archive", description = "Keep no archive. Otherwise a restore can go back a day.")
+    boolean noArchive;
+
     @Option(
             names = "--tls",
             description =
