@@ -31,6 +31,13 @@ x-environment: &environment
   QUORATE_TLS_MODE: require
   QUORATE_TLS_CA_FILE: /etc/quorate/ca.crt
   QUORATE_AUTH_ADMIN_FILE: /etc/quorate/admin
+  # An archive in S3, if these variables are set in the shell or in .env. Without a value a variable stays unset.
+  QUORATE_ARCHIVE_URL:
+  QUORATE_ARCHIVE_ENDPOINT:
+  QUORATE_ARCHIVE_REGION:
+  QUORATE_ARCHIVE_CREDENTIALS: environment
+  AWS_ACCESS_KEY_ID: ${ARCHIVE_ACCESS_KEY_ID:-}
+  AWS_SECRET_ACCESS_KEY: ${ARCHIVE_SECRET_ACCESS_KEY:-}
 
 services:
   n1:

@@ -31,6 +31,13 @@ x-environment: &environment
   QUORATE_PEER_LISTEN: 0.0.0.0:7500
   QUORATE_HTTP_LISTEN: 0.0.0.0:7600
   QUORATE_METRICS_LISTEN: 0.0.0.0:7700
+  # An archive in S3, if these variables are set in the shell or in .env. Without a value a variable stays unset.
+  QUORATE_ARCHIVE_URL:
+  QUORATE_ARCHIVE_ENDPOINT:
+  QUORATE_ARCHIVE_REGION:
+  QUORATE_ARCHIVE_CREDENTIALS: environment
+  AWS_ACCESS_KEY_ID: ${ARCHIVE_ACCESS_KEY_ID:-}
+  AWS_SECRET_ACCESS_KEY: ${ARCHIVE_SECRET_ACCESS_KEY:-}
 
 x-monitor: &monitor
   profiles: [monitoring]

@@ -54,8 +54,22 @@ networkPolicy:
   # The sources that may reach the ports 7400, 7600 and 9092. all: every source, even in a namespace that denies by default.
   # Or a list as in a NetworkPolicy's "from", such as [{podSelector: {}}] for this namespace. Remember Prometheus.
   clients: all
-  # Lets the pods reach the nodes and DNS, and nothing else unless another policy allows it.
+  # Lets the pods reach the nodes, DNS and the archive's ports, and nothing else unless another policy allows it.
   egress: false
+
+archive:
+  # s3://bucket/prefix, for the continuous backup and for tiered topics. Empty: no archive.
+  url: ""
+  # The address of a store other than Amazon's.
+  endpoint: ""
+  # The bucket's region. Amazon's S3 needs it.
+  region: ""
+  # file: from the Secret below. web-identity, container: by the ServiceAccount RELEASE, which the chart makes. instance: the worker's.
+  credentials: file
+  # The Secret whose key "credentials" has the lines aws_access_key_id=… and aws_secret_access_key=….
+  secret: ""
+  # The annotations of that ServiceAccount, such as eks.amazonaws.com/role-arn.
+  serviceAccountAnnotations: {}
 
 # The Service RELEASE leads to any ready node. RELEASE-console leads to any node, ready or not, and RELEASE-1 to node 1.
 service:

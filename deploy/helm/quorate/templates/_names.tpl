@@ -35,6 +35,16 @@ app.kubernetes.io/component: node
 {{ regexFind `^([0-9]{1,3}(\.[0-9]{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$` . }}
 {{- end }}
 
+{{/* The source of the archive's credentials; empty without an archive. Values that --reuse-values has kept may lack it. */}}
+{{- define "quorate.archiveCredentials" -}}
+{{ if (.Values.archive).url }}{{ .Values.archive.credentials | default "file" }}{{ end }}
+{{- end }}
+
+{{/* Not empty if the nodes have a ServiceAccount of their own. */}}
+{{- define "quorate.hasAccount" -}}
+{{ regexFind "web-identity|container" (include "quorate.archiveCredentials" .) }}
+{{- end }}
+
 {{- define "quorate.adminSecret" -}}
 {{ .Values.adminSecret | default (print .Release.Name "-admin") }}
 {{- end }}

@@ -40,16 +40,22 @@ resources:
   limits: {memory: {{ .Values.memory }}}
 {{- end }}
 
-{{/* The mounts and the volumes of the value "secrets". */}}
+{{/* The mounts and the volumes of the values "secrets" and "archive.secret". */}}
 {{- define "quorate.secretMounts" -}}
 {{- range $index, $secret := .Values.secrets }}
 - {name: secret-{{ $index }}, mountPath: /etc/quorate/secrets/{{ $secret }}, readOnly: true}
+{{- end }}
+{{- if eq (include "quorate.archiveCredentials" .) "file" }}
+- {name: archive, mountPath: /etc/quorate/archive, readOnly: true}
 {{- end }}
 {{- end }}
 
 {{- define "quorate.secretVolumes" -}}
 {{- range $index, $secret := .Values.secrets }}
 - {name: secret-{{ $index }}, secret: {secretName: {{ quote $secret }}, defaultMode: 0440}}
+{{- end }}
+{{- if eq (include "quorate.archiveCredentials" .) "file" }}
+- {name: archive, secret: {secretName: {{ quote .Values.archive.secret }}, defaultMode: 0440}}
 {{- end }}
 {{- end }}
 
@@ -77,6 +83,17 @@ resources:
 - {name: QUORATE_TLS_CERT_FILE, value: /etc/quorate/tls/node-$(ID).crt}
 - {name: QUORATE_TLS_KEY_FILE, value: /etc/quorate/tls/node-$(ID).key}
 - {name: QUORATE_AUTH_ADMIN_FILE, value: /etc/quorate/admin/admin}
+{{- end }}
+{{- with include "quorate.archiveCredentials" . }}
+- {name: QUORATE_ARCHIVE_CREDENTIALS, value: {{ . }}}
+{{- if eq . "file" }}
+- {name: QUORATE_ARCHIVE_CREDENTIALS_FILE, value: /etc/quorate/archive/credentials}
+{{- end }}
+{{- range $key := list "url" "endpoint" "region" }}
+{{- with get $.Values.archive $key }}
+- {name: QUORATE_ARCHIVE_{{ upper $key }}, value: {{ replace "$" "$$" . | quote }}}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 

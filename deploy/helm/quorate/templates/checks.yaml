@@ -28,6 +28,7 @@
 {{- $named := pick .Values "imagePullSecrets" "priorityClassName" "adminSecret" "secrets" "hosts" }}
 {{- $_ := set $named "storage.className" .Values.storage.className }}
 {{- $_ = set $named "monitoring.tokenSecret" .Values.monitoring.tokenSecret }}
+{{- $_ = set $named "archive.secret" (.Values.archive).secret }}
 {{- range $value, $names := $named }}
 {{- range toStrings $names | compact }}
 {{- if not (or (regexMatch "^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$" .) (and (eq $value "hosts") (include "quorate.isAddress" .))) }}
@@ -55,7 +56,16 @@
 {{- fail "monitoring.scrape needs monitoring.tokenSecret, because a secured node shows its metrics only after a login" }}
 {{- end }}
 
-{{- $taken := `^(cluster\..*|node\..*|data\.dir|.*\.(listen|advertise)|http\.allowed_hosts|tls\.(mode|cert_file|key_file|ca_file)|auth\.admin_file)$` }}
+{{- $credentials := include "quorate.archiveCredentials" . }}
+{{- if and $credentials (not (hasPrefix "s3://" .Values.archive.url)) }}
+{{- fail "archive.url must be s3://bucket/prefix, since the pods share no directory; the address of a store goes into archive.endpoint" }}
+{{- else if and (eq $credentials "file") (not .Values.archive.secret) }}
+{{- fail "archive.url needs credentials: set archive.secret, or another source in archive.credentials" }}
+{{- else if and (.Values.archive).serviceAccountAnnotations (not (include "quorate.hasAccount" .)) }}
+{{- fail "archive.serviceAccountAnnotations needs archive.url, and web-identity or container in archive.credentials" }}
+{{- end }}
+
+{{- $taken := `^(cluster\..*|node\..*|data\.dir|.*\.(listen|advertise)|http\.allowed_hosts|tls\.(mode|cert_file|key_file|ca_file)|auth\.admin_file|archive\.(url|endpoint|region|credentials.*))$` }}
 {{- range $section, $keys := .Values.settings }}
 {{- range $key, $_ := $keys }}
 {{- if regexMatch $taken (print $section "." $key) }}
@@ -133,6 +143,11 @@
 {{- with .Values.adminSecret }}
 {{- if not (hasKey ((lookup "v1" "Secret" $namespace .).data | default dict) "admin") }}
 {{- fail (printf "adminSecret is %s, but there is no such Secret with the key admin" .) }}
+{{- end }}
+{{- end }}
+{{- if eq $credentials "file" }}
+{{- if not (hasKey ((lookup "v1" "Secret" $namespace .Values.archive.secret).data | default dict) "credentials") }}
+{{- fail (printf "archive.secret is %s, but there is no such Secret with the key credentials" .Values.archive.secret) }}
 {{- end }}
 {{- end }}
 {{- range .Values.secrets }}

@@ -65,7 +65,7 @@ data:
   nodes: {{ quote $nodes }}
 {{- end }}
 
-{{- if and (or $before .Values.settings .Values.javaOptions) (ne (include "quorate.podDigest" .) ($before.pod | default "")) }}
+{{- if and (or $before .Values.settings .Values.javaOptions (.Values.archive).url) (ne (include "quorate.podDigest" .) ($before.pod | default "")) }}
 ---
 # Only the node knows its keys and their ranges. It is started with the new image and options before any pod changes.
 apiVersion: batch/v1

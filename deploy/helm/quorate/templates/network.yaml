@@ -105,5 +105,14 @@ spec:
               {{- include "quorate.nodeLabels" . | nindent 14 }}
     # The servers of DNS have other labels and addresses in each distribution.
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    {{- with include "quorate.archiveCredentials" . }}
+    {{- $store := urlParse ($.Values.archive.endpoint | default "https://amazon") }}
+    # A policy cannot name a host, so these ports are open to any address: that of the store, and that of its credentials.
+    - ports:
+        - port: {{ regexFind ":[0-9]+$" $store.host | trimPrefix ":" | default (eq $store.scheme "http" | ternary 80 443) }}
+        {{- if ne . "file" }}
+        - port: {{ eq . "web-identity" | ternary 443 80 }}
+        {{- end }}
+    {{- end }}
 {{- end }}
 {{- end }}

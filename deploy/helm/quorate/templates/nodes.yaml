@@ -54,6 +54,9 @@ metadata:
   {{- end }}
 spec:
   {{- include "quorate.pod" . | nindent 2 }}
+  {{- if include "quorate.hasAccount" . }}
+  serviceAccountName: {{ quote $name }}
+  {{- end }}
   # A node hands over its leaderships, and stops within 45 s.
   terminationGracePeriodSeconds: 60
   {{- if ne .Values.spread "none" }}

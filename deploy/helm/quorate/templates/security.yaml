@@ -74,3 +74,14 @@ spec:
   issuerRef: {name: {{ quote $name }}}
 {{- end }}
 {{- end }}
+{{- if include "quorate.hasAccount" . }}
+---
+# The cloud gives the archive's credentials to the pods of this account. It has no right in Kubernetes.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ quote $name }}
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+  annotations: {{ .Values.archive.serviceAccountAnnotations | default dict | toJson }}
+{{- end }}

@@ -56,6 +56,10 @@ class ChartTest {
             monitoring.scrape=true                    | needs monitoring.tokenSecret
             networkPolicy.clients=none                | '/networkPolicy/clients'
             networkPolicy.clients[0].app=shop         | 'app' not allowed
+            archive.url=/mnt/archive                  | must be s3://bucket/prefix
+            archive.url=s3://logs                     | set archive.secret
+            archive.serviceAccountAnnotations.a=b     | web-identity or container
+            settings.archive.url=s3://logs            | archive.url, which the chart sets itself
             settings.tls.mode=off                     | tls.mode, which the chart sets itself
             """)
     void wrongValue(String values, String cause) {
@@ -266,6 +270,36 @@ class ChartTest {
         assertFalse(pod.contains("QUORATE_HEAP"), pod);
         assertTrue(pod.contains("--set=log.segment_bytes=67108864"), pod);
         assertFalse(pod.contains("1280Mi"), pod);
+    }
+
+    @Test
+    @DisplayName("gives the nodes a bucket with the keys of a Secret, opens its port, and tries the values in a Job")
+    void archiveWithSecret() {
+        String values =
+                "archive.url=s3://logs/a,archive.endpoint=http://store:9000,archive.secret=keys,networkPolicy.egress=true";
+        JsonElement pod = pod(values);
+
+        assertTrue(texts(pod, "value")
+                .containsAll(List.of("s3://logs/a", "http://store:9000", "file", "/etc/quorate/archive/credentials")));
+        assertTrue(texts(pod, "secretName").contains("keys"));
+        assertTrue(texts(pod, "mountPath").contains("/etc/quorate/archive"));
+        assertEquals(
+                List.of("53", "53", "9000"),
+                texts(render(values, "NetworkPolicy").get(1), "port"));
+        assertTrue(render(values, "Job").toString().contains("s3://logs/a"));
+        assertEquals(List.of(), render(values, "ServiceAccount"));
+    }
+
+    @Test
+    @DisplayName(
+            "gives the nodes an annotated ServiceAccount for a web identity, and nothing of an archive without its URL")
+    void archiveWithAccount() {
+        String values = "archive.url=s3://logs,archive.region=eu-west-1,archive.credentials=web-identity,"
+                + "archive.serviceAccountAnnotations.role=writer";
+
+        assertEquals(List.of("log"), texts(pod(values), "serviceAccountName"));
+        assertEquals(List.of("writer"), texts(render(values, "ServiceAccount").get(0), "role"));
+        assertEquals(pod("archive=null"), pod("archive.region=eu-west-1,archive.credentials=container"));
     }
 
     private static JsonElement pod(String values) {
