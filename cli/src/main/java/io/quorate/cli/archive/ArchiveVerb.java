@@ -20,6 +20,7 @@ public final class ArchiveVerb extends Verb {
 
     public static CommandLine create(CliContext context) {
         CommandLine archive = new CommandLine(new ArchiveVerb(context));
+        archive.addSubcommand(new CheckVerb(context));
         archive.addSubcommand(new ListVerb(context));
         archive.addSubcommand(new VerifyVerb(context));
         archive.addSubcommand(new RestoreVerb(context));
