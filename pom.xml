@@ -22,6 +22,7 @@
     <module>log-store</module>
     <module>client</module>
     <module>node</module>
+    <module>s3</module>
     <module>simulator</module>
     <module>kafka</module>
     <module>console</module>
@@ -115,6 +116,7 @@
     <prometheus.version>1.9.0</prometheus.version>
     <!-- The module kafka uses classes that Kafka calls internal, so any other version may need changes there. -->
     <kafka.version>4.4.0</kafka.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <opentelemetry-proto.version>1.9.0-alpha</opentelemetry-proto.version>
     <jetty.version>12.1.15</jetty.version>
@@ -355,6 +357,11 @@
       </dependency>
       <dependency>
         <groupId>io.quorate</groupId>
+        <artifactId>quorate-s3</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
         <artifactId>quorate-console</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -387,6 +394,42 @@
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-clients</artifactId>
         <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <!-- The JDK's HTTP client sends instead. -->
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sts</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>url-connection-client</artifactId>
+        <version>${aws-sdk.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>

@@ -38,7 +38,8 @@ import org.junit.jupiter.api.TestFactory;
  */
 @DisplayName("The architecture")
 class ArchitectureTest {
-    private static final List<String> MODULES = List.of("wire", "raft", "logstore", "client", "node", "kafka", "cli");
+    private static final List<String> MODULES =
+            List.of("wire", "raft", "logstore", "client", "node", "s3", "kafka", "cli");
 
     /** The floors of a node, from the bottom. Each is one folder, and uses only those before it. */
     private static final List<String> FLOORS = List.of(
@@ -302,6 +303,18 @@ class ArchitectureTest {
                                                 "org.apache.kafka.common.protocol..",
                                                 "org.apache.kafka.common.record.internal",
                                                 "org.apache.kafka.common.utils.."))))));
+    }
+
+    @Test
+    @DisplayName("has S3 in a module of its own, so no other loads Amazon's library")
+    void s3() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("io.quorate.s3..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("io.quorate.s3..", "software.amazon..")
+                .check(ProductionClasses.ALL);
     }
 
     @TestFactory

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.replication.base.Shelf;
@@ -121,13 +122,15 @@ public abstract class BucketContract {
     }
 
     @Test
-    @DisplayName("a folder goes with its last object")
+    @DisplayName("a deletion empties a folder, and leaves the others")
     protected void deletes() {
         List.of("a/1/x", "a/1/y", "a/2/x").forEach(key -> put(key, bytes(3)));
 
         bucket.delete(List.of("a/1/x", "a/1/y"));
 
-        assertEquals(List.of("2/"), names("a/", ""));
+        assertEquals(List.of(), names("a/1/", ""));
+        assertEquals(List.of("x"), names("a/2/", ""));
+        assertTrue(keepsEmptyFolders() || names("a/", "").equals(List.of("2/")));
         assertFails(ArchiveTrouble.Kind.MISSING, () -> bucket.get("a/1/x", 0, 1));
     }
 
@@ -157,6 +160,10 @@ public abstract class BucketContract {
 
         assertEquals(List.of(), names("a/1/", ""));
         abandoned.close();
+    }
+
+    protected boolean keepsEmptyFolders() {
+        return false;
     }
 
     protected boolean showsRemains() {

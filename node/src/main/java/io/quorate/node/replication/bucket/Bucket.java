@@ -34,7 +34,8 @@ public interface Bucket extends AutoCloseable {
     byte[] get(String key, long position, int length);
 
     /**
-     * Lists the children of a folder by name. The remains of an upload may show as its name with a further suffix.
+     * Lists the children of a folder by name. The remains of an upload may show as its name with a further suffix, but only
+     * in a list of the whole folder. A folder may still show for a while after its last object is deleted.
      *
      * @param folder empty, or ends with a slash
      * @param after only higher names are listed

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server.archive;
 
+import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.logstore.io.ReadOnlyNioDisk;
 import io.quorate.node.config.ArchiveConfig;
@@ -20,8 +21,8 @@ public final class Buckets {
         Bucket open(ArchiveConfig.S3 config, Map<String, String> environment);
     }
 
-    /** The longest time for one operation on a file. */
-    private static final Duration DISK_DEADLINE = Duration.ofSeconds(30);
+    /** The longest time for one operation on a file, or one request. */
+    public static final Duration DEADLINE = Duration.ofSeconds(30);
 
     private Buckets() {}
 
@@ -33,11 +34,11 @@ public final class Buckets {
      */
     public static Bucket open(ArchiveConfig config, Map<String, String> environment) {
         if (config.s3().isEmpty()) {
-            DiskDeadline deadline = new DiskDeadline(DISK_DEADLINE);
+            Deadlines deadlines = new Deadlines();
             return new DirectoryBucket(
                     Path.of(config.url()),
-                    deadline.on(new NioDisk()),
-                    deadline.on(new ReadOnlyNioDisk()),
+                    deadlines.on(Disk.class, new NioDisk(), DEADLINE),
+                    deadlines.on(Disk.class, new ReadOnlyNioDisk(), DEADLINE),
                     new SecureRandom()::nextLong);
         }
         return ServiceLoader.load(S3Library.class)

@@ -102,8 +102,14 @@ class DirectoryBucketTest extends BucketContract {
 
     /** A bucket on a disk whose operations all do the same. */
     private Bucket on(Callable<Object> operation, Duration deadline) {
-        Disk disk = new DiskDeadline(deadline).on((Disk) Proxy.newProxyInstance(
-                Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (proxy, method, values) -> operation.call()));
+        Disk disk = new Deadlines()
+                .on(
+                        Disk.class,
+                        (Disk) Proxy.newProxyInstance(
+                                Disk.class.getClassLoader(),
+                                new Class<?>[] {Disk.class},
+                                (proxy, method, values) -> operation.call()),
+                        deadline);
         return new DirectoryBucket(root, disk, disk, () -> 1);
     }
 }

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@DisplayName("The keys of the archive")
+class ArchiveConfigTest {
+    private static ArchiveConfig load(String keys) {
+        List<String> all = new ArrayList<>(
+                List.of("cluster.id=c", "cluster.nodes=1@127.0.0.1:7500", "node.id=1", "data.dir=/data"));
+        Stream.of(keys.split(" ")).forEach(key -> all.add("archive." + key));
+        NodeConfig node = NodeConfigLoader.load(Optional.empty(), Map.of(), all);
+        return ArchiveConfig.of(node.configuration().orElseThrow(), Path.of("/here"))
+                .orElseThrow();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/data-archive, /data-archive", "file:///mnt/a%20b/, /mnt/a b", "old/../archive, /here/archive"})
+    @DisplayName("name a directory by a path or a URL")
+    void directory(String url, String directory) {
+        assertEquals(
+                new ArchiveConfig(directory, Optional.empty(), Duration.ofSeconds(50), Duration.ofDays(7)),
+                load("url=" + url));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"s3://logs, ''", "s3://logs/, ''", "s3://logs/a/b, a/b/", "s3://logs/a/b/, a/b/"})
+    @DisplayName("name a bucket and a prefix, with or without a last slash")
+    void bucket(String url, String prefix) {
+        assertEquals(
+                new ArchiveConfig.S3(
+                        "logs",
+                        prefix,
+                        Optional.empty(),
+                        "eu-west-1",
+                        ArchiveConfig.Provider.WEB_IDENTITY,
+                        Optional.empty()),
+                load("url=" + url + " region=eu-west-1 credentials=web-identity")
+                        .s3()
+                        .orElseThrow());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            url=/data                                    | choose a directory outside it
+            url=/other/../data/archive                   | choose a directory outside it
+            url=file://host/archive                      | file:///mnt/archive
+            url=https://store/logs                       | goes into archive.endpoint
+            url=s3://logs/../other                       | plain names
+            url=s3://key:hunter2@logs                    | archive.credentials_file
+            url=s3://logs credentials=instance           | set archive.region
+            url=s3://logs region=r                       | set archive.credentials to one of file, environment
+            url=s3://logs region=r credentials=file      | set archive.credentials_file
+            url=s3://logs region=r credentials=hunter2   | expected one of file
+            url=s3://logs endpoint=http://key:hunter2@s3 | without a user
+            url=/archive keep=30s                        | must be 1m to
+            url=/archive keep=1m interval_ms=1h          | must be at least archive.interval_ms
+            """)
+    @DisplayName("are refused with the cure if they are wrong, and without a secret that is in them")
+    void refused(String keys, String cure) {
+        String message = assertThrows(ConfigException.class, () -> load(keys)).getMessage();
+
+        assertTrue(message.contains(cure), message);
+        assertFalse(message.contains("hunter2"), message);
+    }
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.s3;
+
+import io.quorate.node.api.ArchiveTrouble.Kind;
+import io.quorate.node.config.ArchiveConfig;
+import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.server.archive.Deadlines;
+import io.quorate.node.text.TimeSpan;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.awscore.client.builder.AwsClientBuilder;
+import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
+import software.amazon.awssdk.core.retry.RetryMode;
+import software.amazon.awssdk.http.ExecutableHttpRequest;
+import software.amazon.awssdk.http.HttpExecuteRequest;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.sts.StsClient;
+
+/**
+ * Sends requests with Amazon's library, and turns each failure into a {@link BucketException}.
+ *
+ * <p>The library ends a late request by an interrupt, which would close the files of a log. So requests run on threads of their
+ * own. That also limits the wait for names and for credentials.
+ */
+final class Requests {
+    private static final int CONNECT_MILLIS = 5_000;
+    private static final int MAX_MESSAGE_CHARS = 300;
+    private static final Set<String> FULL =
+            Set.of("QuotaExceeded", "XMinioAdminBucketQuotaExceeded", "InsufficientCapacity");
+
+    private final ArchiveConfig.S3 config;
+    private final Map<String, String> environment;
+    private final Duration deadline;
+    private final Deadlines deadlines = new Deadlines();
+
+    /** Null until the first request. */
+    private @Nullable S3Client client;
+
+    Requests(ArchiveConfig.S3 config, Map<String, String> environment, Duration deadline) {
+        this.config = config;
+        this.environment = environment;
+        this.deadline = deadline;
+    }
+
+    <T> T send(String key, String what, Function<S3Client, T> request) {
+        return send(key, what, deadline, request);
+    }
+
+    /** A request with a longer limit than the usual one tells the library too. */
+    <T> T send(String key, String what, Duration limit, Function<S3Client, T> request) {
+        String failure = what + " in " + config.bucket() + " at "
+                + config.endpoint().map(URI::toString).orElse(config.region()) + ": ";
+        try {
+            S3Client s3 = client();
+            return deadlines.call(limit, () -> request.apply(s3));
+        } catch (InterruptedIOException | ApiCallTimeoutException late) {
+            throw new BucketException(Kind.SLOW, key, failure + "no answer within " + TimeSpan.format(limit), null);
+        } catch (NamedCredentials.UnavailableException none) {
+            throw new BucketException(Kind.REFUSING, key, failure + describe(none), null);
+        } catch (AwsServiceException refused) {
+            AwsErrorDetails details = refused.awsErrorDetails();
+            String code = Objects.toString(details.errorCode(), "");
+            String answer = refused.statusCode() + " " + code + " " + Objects.toString(details.errorMessage(), "");
+            throw new BucketException(kindOf(refused.statusCode(), code), key, failure + plain(answer), null);
+        } catch (Exception unreachable) {
+            throw new BucketException(Kind.ABSENT, key, failure + describe(unreachable), null);
+        }
+    }
+
+    private static Kind kindOf(int status, String code) {
+        if (status == 404) {
+            // A missing bucket, or a proxy that knows no such path, says nothing about the object.
+            return code.equals("NoSuchKey") ? Kind.MISSING : Kind.ABSENT;
+        }
+        if (status == 507 || FULL.contains(code)) {
+            return Kind.FULL;
+        }
+        if (status == 429 || code.startsWith("SlowDown") || code.equals("RequestTimeout")) {
+            return Kind.SLOW;
+        }
+        return status >= 300 && status < 500 && !code.equals("BadDigest") ? Kind.REFUSING : Kind.ABSENT;
+    }
+
+    private static String describe(Exception failure) {
+        return plain(String.valueOf(failure.getMessage()));
+    }
+
+    /** The text of a store goes into logs and terminals. */
+    private static String plain(String text) {
+        return text.substring(0, Math.min(text.length(), MAX_MESSAGE_CHARS))
+                .replaceAll("[\\s\\p{C}]+", " ")
+                .strip();
+    }
+
+    private synchronized S3Client client() {
+        if (client == null) {
+            // By default the JDK keeps five idle connections to a host. It reads this property once.
+            System.getProperties()
+                    .putIfAbsent(
+                            "http.maxConnections",
+                            String.valueOf(ArchiveSetup.UPLOAD_THREADS + ArchiveSetup.READ_THREADS));
+            S3ClientBuilder s3 = configure(S3Client.builder())
+                    .httpClient(new Http())
+                    .credentialsProvider(new NamedCredentials(config, environment, () -> configure(StsClient.builder())
+                            .httpClient(new Http())))
+                    // Many stores know neither the newer checksums nor signed chunks. All of them verify Content-MD5.
+                    .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                    .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                    .addPlugin(LegacyMd5Plugin.create())
+                    .serviceConfiguration(
+                            service -> service.chunkedEncodingEnabled(false).expectContinueEnabled(false));
+            config.endpoint()
+                    .ifPresent(endpoint -> s3.endpointOverride(endpoint).forcePathStyle(true));
+            client = s3.build();
+        }
+        return client;
+    }
+
+    /** Sets all that the library would otherwise look for, in the user's home or at the metadata service. */
+    private <B extends AwsClientBuilder<B, ?>> B configure(B builder) {
+        ScheduledThreadPoolExecutor timers = new ScheduledThreadPoolExecutor(4, task -> {
+            Thread thread = new Thread(task, "quorate-bucket-timer");
+            thread.setDaemon(true);
+            return thread;
+        });
+        // A timer holds the bytes of its request.
+        timers.setRemoveOnCancelPolicy(true);
+        timers.setKeepAliveTime(1, TimeUnit.MINUTES);
+        timers.allowCoreThreadTimeOut(true);
+        return builder.region(Region.of(config.region()))
+                .defaultsMode(DefaultsMode.STANDARD)
+                .overrideConfiguration(settings -> settings.defaultProfileFile(
+                                ProfileFile.aggregator().build())
+                        .retryStrategy(RetryMode.STANDARD)
+                        .scheduledExecutorService(timers)
+                        .apiCallTimeout(deadline));
+    }
+
+    /** The library's client for the JDK's connections would copy each body, because it does not tell them its length. */
+    private final class Http implements SdkHttpClient {
+        @Override
+        public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
+            return UrlConnectionHttpClient.create(uri -> {
+                        try {
+                            HttpURLConnection connection =
+                                    (HttpURLConnection) uri.toURL().openConnection();
+                            connection.setConnectTimeout(CONNECT_MILLIS);
+                            connection.setReadTimeout((int) deadline.toMillis());
+                            request.contentStreamProvider()
+                                    .flatMap(body -> request.httpRequest().firstMatchingHeader("Content-Length"))
+                                    .map(Long::valueOf)
+                                    .ifPresent(connection::setFixedLengthStreamingMode);
+                            return connection;
+                        } catch (IOException e) {
+                            throw new UncheckedIOException(e);
+                        }
+                    })
+                    .prepareRequest(request);
+        }
+
+        @Override
+        public void close() {
+            // The JDK owns the idle connections.
+        }
+    }
+}

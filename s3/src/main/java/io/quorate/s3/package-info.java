@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/**
+ * How does the archive get into a store with the interface of S3?
+ *
+ * <p>Start at {@code S3Bucket}. {@code Requests} sets Amazon's library up, and names its failures.
+ */
+@NullMarked
+package io.quorate.s3;
+
+import org.jspecify.annotations.NullMarked;
