@@ -14,7 +14,9 @@ import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.compaction.BaseFiles;
 import io.quorate.node.replication.sweep.PackLimits;
@@ -209,6 +211,23 @@ class LogVerbsTest {
         assertEquals(List.of("6e"), dumpedKeys("--from", "31"));
         assertTrue(
                 cli.run("log", "dump", "node/groups/3", "-o", "json").out().startsWith("{\"index\":null,\"term\":4"));
+    }
+
+    @Test
+    @DisplayName("name a pack that is only in the archive, and do not count it as damage")
+    void remotePack() throws IOException {
+        Files.delete(compact());
+        BaseFiles files = new BaseFiles(disk, directory.resolve("node"));
+        Manifest local = files.find(3, 0).manifest();
+        Pack remote = local.packs().get(0).at(Optional.of(new Location(1, local.name(), 0, 0)));
+        files.hold(3, local.withPlaces(List.of(remote)));
+
+        Ran verified = cli.run("log", "verify", "node");
+        Ran dumped = cli.run("log", "dump", "node/groups/3");
+
+        assertEquals(List.of(0, 0), List.of(verified.exitCode(), dumped.exitCode()));
+        assertTrue(verified.out().contains("-0.pack (in the archive)"), verified.out());
+        assertTrue(dumped.out().contains("only in the archive: from offset 1 to 6"), dumped.out());
     }
 
     @Test

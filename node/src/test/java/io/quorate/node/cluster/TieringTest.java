@@ -3,6 +3,7 @@ package io.quorate.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ArchiveTrouble;
@@ -20,6 +21,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.seam.PeerMessage;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -503,6 +505,52 @@ class TieringTest {
         switchCompactionOn();
         awaitSwept();
         assertEquals(21, topic.rows(topic.leader()).size());
+    }
+
+    @Test
+    @DisplayName("that is switched off still mends a replica which has lost the only base of its floor")
+    void lostHigherFloor() {
+        create(3, EAGER);
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.BasePiece);
+        write(300);
+        VirtualNode ahead = topic.leader();
+        topic.await("the leader's base", () -> topic.base(ahead).floor() == topic.nextOffset());
+        Path file = topic.baseDirectory().resolve(manifest().file().name());
+        alter(TopicSetting.REMOTE_STORAGE_ENABLE, false);
+        ahead.kill();
+        ahead.disk().corrupt(file, 100, 0xff);
+        cluster.network().drop((from, message) -> false);
+        cluster.run(5_000);
+        ahead.start();
+
+        awaitAllLocal();
+        assertAllRecords();
+    }
+
+    @Test
+    @DisplayName("makes appends leave no room for a step of compaction")
+    void noReserve() {
+        create(1, EAGER);
+        write(20);
+        awaitAllRemote();
+        cluster.node(1).disk().leaveFree(VirtualCluster.DISK.criticalFreeBytes() + 200_000);
+        cluster.run(2_000);
+
+        assertNull(cluster.append(TABLE, KeyedTopic.batch(1, 0, 0, "a=1")).refusal);
+    }
+
+    @Test
+    @DisplayName("that is switched off leaves its packs in the archive while the disk is low, and says so")
+    void noRoomToComeBack() {
+        create(1, EAGER);
+        write(300);
+        awaitAllRemote();
+        cluster.node(1).disk().leaveFree(VirtualCluster.DISK.lowFreeBytes() / 2);
+        cluster.run(2_000);
+        alter(TopicSetting.REMOTE_STORAGE_ENABLE, false);
+
+        awaitObstacle(Obstacle.NO_ROOM);
+        assertEquals(manifest().bytes(), manifest().remoteBytes());
     }
 
     @Test

@@ -107,9 +107,12 @@ public final class BaseKeeper {
         }
     }
 
-    /** Whether the topic is compacted or tiered, or has a base. */
+    /** Whether the topic is compacted or tiered, or this replica has a base, or a member has lost one. */
     private boolean isNeeded() {
-        return settings.isPresent() || tiering.isPresent() || replica.base().floor() > 0;
+        return settings.isPresent()
+                || tiering.isPresent()
+                || replica.base().floor() > 0
+                || members.highestDamagedFloor() > 0;
     }
 
     public boolean compacts() {

@@ -174,7 +174,8 @@ final class Steps {
         trouble = Obstacle.NONE;
         Optional<Work> compaction = schedule()
                 .filter(schedule -> !replica.isBehindBase())
-                .flatMap(schedule -> nextInRound(schedule, manifest));
+                .flatMap(schedule -> nextInRound(schedule, manifest))
+                .or(() -> passTrimmedRecords(manifest));
         Optional<Work> move = replica.isBehindBase()
                 ? Optional.empty()
                 : tiers.next(tiering.get(), settings.get().isPresent())
@@ -245,14 +246,14 @@ final class Steps {
             }
             trouble = Obstacle.MEMBER_COPYING;
         }
-        return canPack ? Optional.of(new Work(Lane.DISK, () -> pack(from, segments))) : passTrimmedRecords(manifest);
+        return canPack ? Optional.of(new Work(Lane.DISK, () -> pack(from, segments))) : Optional.empty();
     }
 
     /** A member that has lost the only base of its floor needs another, even if no record is left to pack. */
     private Optional<Work> passTrimmedRecords(Manifest manifest) {
         long floor = members.highestDamagedFloor();
         long lowWatermark = replica.lowWatermark();
-        if (floor <= manifest.floor() || floor > lowWatermark) {
+        if (floor <= manifest.floor() || floor > lowWatermark || replica.isBehindBase()) {
             return Optional.empty();
         }
         return Optional.of(new Work(

@@ -68,7 +68,9 @@ final class Tiers {
         List<Pack> held = replica.base().manifest().packsAfter(replica.lowWatermark());
         boolean needsArchive = tiering.isPresent() || !held.stream().allMatch(Pack::isLocal);
         trouble = needsArchive && node.archive.isEmpty() ? Obstacle.NO_ARCHIVE : Obstacle.NONE;
-        if (!needsArchive || node.archive.isEmpty()) {
+        // A member that has lost the only base of its floor needs another, whatever the settings are by now.
+        long leastFloor = members.highestDamagedFloor();
+        if ((!needsArchive && leastFloor <= replica.keepFromOffset()) || node.archive.isEmpty()) {
             return Optional.empty();
         }
         long folder = node.archive.get().folder();
@@ -76,13 +78,13 @@ final class Tiers {
         Predicate<Pack> moves = pack -> pack.isLocal()
                 ? pack.nextOffset() <= until
                 : pack.location().orElseThrow().folder() != folder;
-        boolean rises = !isCompacted && until > replica.keepFromOffset();
+        boolean rises = !isCompacted && Math.max(until, leastFloor) > replica.keepFromOffset();
         // The question costs each new leader a manifest, so an idle partition does not ask.
         Optional<Move> move = rises || held.stream().anyMatch(moves)
-                ? archived().flatMap(archived -> (rises ? raise(archived, until) : Optional.<Move>empty())
+                ? archived().flatMap(archived -> (rises ? raise(archived, until, leastFloor) : Optional.<Move>empty())
                         .or(() -> relocate(archived, held.stream().filter(moves).toList())))
                 : Optional.empty();
-        return tiering.isPresent() ? move : move.or(() -> download(held));
+        return tiering.isPresent() || !needsArchive ? move : move.or(() -> download(held));
     }
 
     private Optional<Manifest> archived() {
@@ -118,10 +120,10 @@ final class Tiers {
                 replica.context().time().earliestMillis());
     }
 
-    private Optional<Move> raise(Manifest archived, long until) {
+    private Optional<Move> raise(Manifest archived, long until, long leastFloor) {
         trouble = archived.isFull() ? Obstacle.TOO_MANY_PACKS : trouble;
         List<Pack> released = archived.packsAfter(replica.keepFromOffset()).stream()
-                .takeWhile(pack -> pack.nextOffset() <= until)
+                .takeWhile(pack -> pack.nextOffset() <= until || pack.baseOffset() < leastFloor)
                 .filter(pack -> pack.location().orElseThrow().lastIndex() > 0)
                 .toList();
         if (released.isEmpty()) {
