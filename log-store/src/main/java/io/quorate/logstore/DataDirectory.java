@@ -35,7 +35,9 @@ public final class DataDirectory implements AutoCloseable {
     /** The name of the file that every data directory has. */
     public static final String IDENTITY = IdentityFile.NAME;
 
-    static final String LOCK = "LOCK";
+    /** The name of the file that is locked while the directory is open. */
+    public static final String LOCK = "LOCK";
+
     static final String GROUPS = "groups";
 
     private final Path root;

@@ -65,7 +65,7 @@ public final class RestoredDirectory {
         } catch (IOException e) {
             throw StorageException.of(root, "cannot be listed", e);
         }
-        names.removeAll(List.of("lost+found", PlanFile.NAME + DurableFile.TEMPORARY_SUFFIX));
+        names.removeAll(List.of("lost+found", DataDirectory.LOCK, PlanFile.NAME + DurableFile.TEMPORARY_SUFFIX));
         if (names.isEmpty()) {
             return Optional.empty();
         }
@@ -86,13 +86,18 @@ public final class RestoredDirectory {
     public static void write(
             Disk disk, Path root, RestoreOrder order, long diskId, Life life, Consumer<RestoredDirectory> writeLogs) {
         PlanFile file = new PlanFile(disk, root);
-        if (find(disk, root).isEmpty()) {
-            try {
-                disk.createDirectories(root);
-            } catch (IOException e) {
-                throw StorageException.of(root, "cannot be created", e);
+        try {
+            disk.createDirectories(root);
+            // A node that starts meanwhile must either come first, or find the plan.
+            try (AutoCloseable unused = disk.lock(root.resolve(DataDirectory.LOCK))) {
+                if (find(disk, root).isEmpty()) {
+                    file.write(RecoveryPlan.newBuilder().setRestore(order).build());
+                }
             }
-            file.write(RecoveryPlan.newBuilder().setRestore(order).build());
+        } catch (RuntimeException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new StorageException(root, "cannot be created or locked", e);
         }
         String clusterId = order.getClusterId();
         NodeId id = new NodeId(order.getNodeIds(0));

@@ -17,8 +17,11 @@ import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.recovery.RestoredDirectory;
 import io.quorate.node.cluster.zone.Zones;
 import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.Life;
@@ -29,11 +32,15 @@ import io.quorate.raft.log.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -96,9 +103,17 @@ public final class ClusterRestore {
         // A node is likely to get its former zone again. If not, `cluster status` asks for a rebalancing.
         zones.keySet().retainAll(nodes);
         Placement placement = new Placement(nodes, new Zones(zones), List.of());
+        Set<Long> pastRetention = Collections.synchronizedSet(new TreeSet<>());
+        workers.forEach(List.copyOf(point.cuts()), cut -> {
+            checkPacksExist(cut);
+            point.registry()
+                    .topic(cut.name().topic())
+                    .filter(topic -> RestoredTopic.isPastRetention(cut, topic.settings(), nowMillis))
+                    .ifPresent(topic -> pastRetention.add(cut.name().groupId()));
+        });
         topics = point.registry().topics().values().stream()
-                .map(topic ->
-                        RestoredTopic.of(topic, point, placement, nodes.size(), request.liftsRetention(), nowMillis))
+                .map(topic -> RestoredTopic.of(
+                        topic, point, placement, nodes.size(), pastRetention, request.liftsRetention()))
                 .toList();
         order = RestoreOrder.newBuilder()
                 .setFolder(folder.id())
@@ -108,6 +123,23 @@ public final class ClusterRestore {
                 .addAllNodeIds(nodes.stream().map(NodeId::value).toList())
                 .setRequest(request.typed(folder.bucket().url()))
                 .build();
+    }
+
+    /** The restore does not read them. */
+    private void checkPacksExist(GroupCut cut) {
+        List<Pack> packs = cut.manifest().base().packs();
+        BucketShelf shelf = cut.log().shelf();
+        Set<Bucket.Entry> objects = new LinkedHashSet<>(packs.isEmpty() ? List.of() : shelf.entries(""));
+        for (Pack pack : packs) {
+            Location at = pack.location().orElseThrow();
+            if (!objects.contains(new Bucket.Entry(at.name(Pack.SUFFIX), pack.bytes()))) {
+                throw new RecoveryRefusedException(
+                        "the archive of " + cut.name().label() + " lacks " + shelf.keyOfPack(at) + ", or a part of it",
+                        "bring it back, or choose a time before " + Instant.ofEpochMilli(pack.minAppendMillis())
+                                + "; the archive begins at "
+                                + Instant.ofEpochMilli(point.folder().fromMillis()));
+            }
+        }
     }
 
     /** The restore that this request has finished in the directory; empty if it has not. */
@@ -158,10 +190,10 @@ public final class ClusterRestore {
             }
             throw new RecoveryRefusedException(
                     "the archive cannot give that time back: " + fault.getMessage(),
-                    "it has receipts from " + Instant.ofEpochMilli(folder.fromMillis()) + " to "
+                    "`quorate archive verify` names all such objects; bring them back, or restore another time from "
+                            + Instant.ofEpochMilli(folder.fromMillis()) + " to "
                             + Instant.ofEpochMilli(folder.untilMillis())
-                            + ", and `quorate archive verify` names the times that are whole; restore one of those into an"
-                            + " empty directory");
+                            + " into an empty directory");
         }
     }
 
@@ -253,10 +285,15 @@ public final class ClusterRestore {
     /** Readers may know generations and group ids from any later time, also from a later life. */
     private Life nextLife(long id, long nowMillis) {
         List<ArchiveReceipt> lasts = lives.stream().map(Folder::last).toList();
-        long term = lasts.stream()
-                .flatMap(receipt -> receipt.getEndsList().stream())
-                .mapToLong(ArchivedEnd::getTerm)
-                .reduce(0, Math::max);
+        // The last receipts lack the groups that were deleted.
+        long term = Stream.concat(
+                        lasts.stream()
+                                .flatMap(receipt -> receipt.getEndsList().stream())
+                                .map(ArchivedEnd::getTerm),
+                        point.cuts().stream()
+                                .flatMap(cut -> cut.log().items().stream())
+                                .map(item -> item.at().step().generation()))
+                .reduce(0L, Math::max);
         long groupId = lasts.stream().mapToLong(ArchiveReceipt::getNextGroupId).reduce(newest.nextGroupId(), Math::max);
         // A fork supersedes nobody.
         List<Long> formerDisks = Stream.of(point.registry(), newest)

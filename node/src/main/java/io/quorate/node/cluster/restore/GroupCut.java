@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 /**
  * What a restore gives one group: the base and the snapshot of a manifest, and the entries after that snapshot.
  *
+ * @param log lists only the objects near the cut
  * @param lastIndex the last entry to keep; 0 if the group starts empty
  * @param nextOffset the offset after that entry
  * @param isVouched false if no receipt has the group at this time, because it was deleted soon after. It may then lack its last

@@ -7,7 +7,9 @@ import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.time.ClusterClock;
@@ -18,6 +20,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds where one log is cut for a time: after its last entry that is stamped no later. Entries are stamped before they are
@@ -37,15 +40,19 @@ final class LogCut {
         void apply(LogEntry entry, boolean isAhead);
     }
 
+    private final Folder folder;
     private final GroupName name;
-    private final ArchivedLog log;
     private final long atMillis;
     private final Optional<ArchivedEnd> vouched;
 
     /** A later stamp within the receipt's entries comes from a wrong clock. */
     private final long latestMillis;
 
+    /** After the scan: only the objects near the cut, so that the memory does not grow with the time that is kept. */
+    private @Nullable ArchivedLog nearCut;
+
     private long index;
+    private long visitedIndex;
     private long stampMillis;
     private boolean isAhead;
 
@@ -62,10 +69,7 @@ final class LogCut {
         this.name = name;
         this.atMillis = atMillis;
         this.vouched = vouched;
-        ArchivedLog all = folder.logOf(name.groupId());
-        this.log = vouched.filter(end -> end.getIndex() > 0)
-                .map(end -> all.inHistoryOf(end.getTerm()))
-                .orElseGet(all::inLastHistory);
+        this.folder = folder;
         this.latestMillis =
                 receipt.map(found -> found.getWrittenMs() + NEAR_MILLIS).orElse(Long.MAX_VALUE);
     }
@@ -92,6 +96,10 @@ final class LogCut {
 
     /** @param reader empty if only the time counts */
     void scan(Optional<Reader> reader) {
+        ArchivedLog all = folder.logOf(name.groupId());
+        ArchivedLog log = vouched.filter(end -> end.getIndex() > 0)
+                .map(end -> all.inHistoryOf(end.getTerm()))
+                .orElseGet(all::inLastHistory);
         ArchiveManifest near = log.manifestNear(atMillis);
         index = near.base().lastEntry().index();
         // The snapshot would hide effects whose causes lie after the time.
@@ -101,31 +109,39 @@ final class LogCut {
         nextOffsets.put(start.snapshotIndex(), start.snapshotOffset());
         reader.ifPresent(found -> log.snapshotOf(start).map(GroupLog::toGroup).ifPresent(found::restore));
         long reach = log.reachFrom(start.snapshotIndex());
-        log.read(start.snapshotIndex() + 1, reach, entry -> visit(entry, reader));
+        String place = log.shelf().keyOf("");
+        visitedIndex = start.snapshotIndex();
+        try {
+            log.read(start.snapshotIndex() + 1, reach, entry -> visit(entry, reader));
+        } catch (DamagedBaseException damage) {
+            reach = visitedIndex;
+            place = damage.getMessage();
+        }
+        nearCut = log.only(at -> at.lastIndex() >= near.snapshotIndex() && at.firstIndex() <= visitedIndex);
         long needed = vouched.map(ArchivedEnd::getIndex).orElseGet(log::highestIndex);
         if (reach < index || (reach < needed && stampMillis <= atMillis)) {
             throw new RecoveryRefusedException(
-                    "the archive of " + name.label() + " lacks the entries after index " + reach + ", in "
-                            + log.shelf().keyOf(""),
+                    "the archive of " + name.label() + " lacks the entries after index " + reach + ", in " + place,
                     "choose a time " + (stampMillis > 0 ? "before " + Instant.ofEpochMilli(stampMillis) + ", or " : "")
-                            + afterGap());
+                            + afterGap(log));
         }
     }
 
-    private String afterGap() {
+    private String afterGap(ArchivedLog log) {
         long wholeSinceMillis = log.newestManifest().wholeSinceMillis();
         return wholeSinceMillis > atMillis
                 ? "from " + Instant.ofEpochMilli(wholeSinceMillis) + " on"
-                : "bring back the missing objects, which `quorate archive verify` names";
+                : "bring back the missing or damaged objects, which `quorate archive verify` names";
     }
 
     private boolean visit(LogEntry entry, Optional<Reader> reader) {
+        visitedIndex = entry.index();
         boolean isVouched = entry.index() <= vouched.map(ArchivedEnd::getIndex).orElse(0L);
         if (vouched.filter(end -> end.getIndex() == entry.index() && end.getTerm() != entry.term())
                 .isPresent()) {
             throw new BucketException(
                     ArchiveTrouble.Kind.MISSING,
-                    log.shelf().keyOf(""),
+                    new BucketShelf(folder.bucket(), folder.id(), name.groupId()).keyOf(""),
                     "has entry " + entry.id() + ", and its receipt names another",
                     null);
         }
@@ -148,6 +164,7 @@ final class LogCut {
     }
 
     GroupCut result() {
+        ArchivedLog log = Objects.requireNonNull(nearCut);
         return new GroupCut(
                 name,
                 log,

@@ -112,14 +112,12 @@ public final class RestorePoint {
         List<GroupName> names = Stream.concat(
                         ending.stream(), groups.names.values().stream().filter(isWanted))
                 .toList();
-        Map<Long, LogCut> logs = Collections.synchronizedMap(new TreeMap<>());
-        workers.forEach(
-                names,
-                name -> logs.put(
-                        name.groupId(),
-                        ending.contains(name)
-                                ? new LogCut(folder, name, Long.MAX_VALUE, receipt, Optional.empty())
-                                : cutOf(name)));
+        Map<Long, LogCut> logs = new TreeMap<>();
+        names.forEach(name -> logs.put(
+                name.groupId(),
+                ending.contains(name)
+                        ? new LogCut(folder, name, Long.MAX_VALUE, receipt, Optional.empty())
+                        : cutOf(name)));
         causes = new Causes(List.copyOf(logs.values()), folder.fromMillis(), workers);
         for (LogCut log : logs.values()) {
             if (log.index() > 0) {

@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.restore;
 
-import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.Placement;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
-import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.raft.log.EntryType;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -36,14 +34,19 @@ public record RestoredTopic(
         boolean isPastRetention,
         boolean mayLackEnd) {
 
+    /** @param pastRetention the group ids for which {@link #isPastRetention(GroupCut, TopicSettings, long)} holds */
     static RestoredTopic of(
-            TopicState topic, RestorePoint point, Placement placement, int nodes, boolean lifts, long nowMillis) {
+            TopicState topic,
+            RestorePoint point,
+            Placement placement,
+            int nodes,
+            Set<Long> pastRetention,
+            boolean lifts) {
         List<GroupCut> cuts = topic.partitions().stream()
                 .map(partition -> point.cut(partition.groupId()))
                 .toList();
-        cuts.forEach(RestoredTopic::checkPacksExist);
-        long retention = topic.settings().isOnlyCompact() ? 0 : topic.settings().get(TopicSetting.RETENTION_MS);
-        boolean isPast = retention > 0 && cuts.stream().anyMatch(cut -> beginsBefore(cut, nowMillis - retention));
+        boolean isPast =
+                cuts.stream().anyMatch(cut -> pastRetention.contains(cut.name().groupId()));
         return new RestoredTopic(
                 topic.placedAnew(
                         placement,
@@ -55,19 +58,6 @@ public record RestoredTopic(
                 cuts.stream().mapToLong(cut -> cut.manifest().base().bytes()).sum(),
                 isPast,
                 !cuts.stream().allMatch(GroupCut::isVouched));
-    }
-
-    /** The restore does not read them. */
-    private static void checkPacksExist(GroupCut cut) {
-        Map<String, Long> sizes = new TreeMap<>();
-        cut.log().items().forEach(item -> sizes.put(item.name(), item.bytes()));
-        for (Pack pack : cut.manifest().base().packs()) {
-            Location at = pack.location().orElseThrow();
-            if (sizes.getOrDefault(at.name(Pack.SUFFIX), 0L) != pack.bytes()) {
-                throw new BucketException(
-                        ArchiveTrouble.Kind.MISSING, cut.log().shelf().keyOfPack(at), "is missing or cut off", null);
-            }
-        }
     }
 
     private static long recordsOf(GroupCut cut) {
@@ -86,6 +76,11 @@ public record RestoredTopic(
             reached += needed;
         }
         return (long) bytes;
+    }
+
+    static boolean isPastRetention(GroupCut cut, TopicSettings settings, long nowMillis) {
+        long retention = settings.get(TopicSetting.RETENTION_MS);
+        return retention > 0 && !settings.isOnlyCompact() && beginsBefore(cut, nowMillis - retention);
     }
 
     private static boolean beginsBefore(GroupCut cut, long millis) {
