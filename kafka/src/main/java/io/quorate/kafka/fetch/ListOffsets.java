@@ -161,7 +161,7 @@ final class ListOffsets {
             } else if (time == EARLIEST || time == EARLIEST_LOCAL) {
                 succeed(marks.lowWatermark(), -1, -1);
             } else if (time == LATEST_TIERED || time == EARLIEST_PENDING_UPLOAD) {
-                // There is no second tier of storage.
+                // Each replica reads the archive itself, so no client needs these.
                 done.run();
             } else {
                 RecordSearch search = new RecordSearch(

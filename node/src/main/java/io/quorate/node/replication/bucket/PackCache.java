@@ -38,7 +38,11 @@ public final class PackCache {
     private static final long WARNING_PAUSE_MILLIS = 60_000;
 
     /** Bytes of an object. */
-    record Span(String key, long position, int length) {}
+    record Span(String key, long position, int length) {
+        long end() {
+            return position + length;
+        }
+    }
 
     private record Failure(BucketException fault, long nanos) {}
 
@@ -137,6 +141,10 @@ public final class PackCache {
             range.isPassed = copy(range, position, target);
         }
         return range != null;
+    }
+
+    synchronized boolean has(Span range) {
+        return ranges.containsKey(range);
     }
 
     /** Returns whether it has reached the end of the part. */

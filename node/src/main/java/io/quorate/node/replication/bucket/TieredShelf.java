@@ -56,10 +56,12 @@ public record TieredShelf(Shelf local, long groupId, Optional<PackCache> cache) 
                 Span range = object.rangeAt(from);
                 Optional<Span> marks = Optional.of(object.pageAt(pack.startOfIndexes()))
                         .filter(page -> range.position() == 0 && pack.marks() > 1);
-                if (!cache.get().expect(range, marks)) {
+                // Reads overlap a little, so the range may have been passed and dropped. Its rest is not worth it.
+                boolean isLastRead = from > range.position() && from + readBytes >= range.end();
+                if (!isLastRead && !cache.get().expect(range, marks)) {
                     return;
                 }
-                from = range.position() + range.length();
+                from = range.end();
             }
             from = 0;
         }
@@ -96,12 +98,18 @@ public record TieredShelf(Shelf local, long groupId, Optional<PackCache> cache) 
                     if (isProbe && end <= size()) {
                         cache.readPage(pageAt(at), at, target);
                     } else {
-                        target.put(cache.fetch(new Span(key, at, target.remaining())));
+                        target.put(cache.fetch(new Span(key, at, (int) (endOfGap(at, end) - at))));
                     }
                 }
             } catch (BucketException fault) {
                 throw cache.onFailed(key, fault);
             }
+        }
+
+        /** Where the next range begins, if that is in the cache and before the end. */
+        private long endOfGap(long position, long end) {
+            long next = position < pack.endOfBatches() ? rangeAt(position).end() : end;
+            return next < Math.min(end, pack.endOfBatches()) && cache.has(rangeAt(next)) ? next : end;
         }
 
         @Override

@@ -7,7 +7,6 @@ import io.quorate.node.api.StoredBatch;
 import io.quorate.node.replication.base.Base;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
-import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.TieredShelf;
 import io.quorate.node.replication.partition.PartitionLog.Chunk;
@@ -35,7 +34,7 @@ final class PackedRecords {
     private final ReadTasks tasks;
 
     // The marks ask for each response, so the walks over the packs are done once for each manifest.
-    private StepName walked = StepName.NONE;
+    private Manifest walked = Manifest.NONE;
     private long verbatimFrom;
     private long verbatimTo;
 
@@ -50,10 +49,11 @@ final class PackedRecords {
         return replica.base().isLost() ? replica.base().floor() : verbatimFrom;
     }
 
+    @SuppressWarnings("ReferenceEquality") // To compare the rows would take as long as the walk.
     private void walk() {
         Manifest manifest = replica.base().manifest();
-        if (!manifest.name().equals(walked)) {
-            walked = manifest.name();
+        if (manifest != walked) {
+            walked = manifest;
             verbatimFrom = manifest.floor();
             verbatimTo = 0;
             for (int at = manifest.packs().size() - 1; at >= 0; at--) {

@@ -8,7 +8,7 @@ import io.quorate.node.replication.base.KeyTable;
  *
  * @param packBytes a pack takes no more input than this, unless that is one batch
  * @param packKeys the most keys of a pack. Writing one takes 36 bytes of memory for each
- * @param mergedPacks the packs in a round of a sweep. Each takes a bit for each of its keys, and 40 KiB
+ * @param mergedPacks the packs in a round of a sweep. Each takes a bit for each of its keys, and 40 KiB, or 270 KiB in the bucket
  * @param pieceBytes about the size of one piece of work
  */
 public record PackLimits(long packBytes, int packKeys, int mergedPacks, int pieceBytes) {
