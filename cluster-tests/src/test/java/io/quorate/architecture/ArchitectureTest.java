@@ -404,13 +404,15 @@ class ArchitectureTest {
                                 .dependOnClassesThat()
                                 .haveFullyQualifiedName("io.quorate.raft.log.LogEntry")),
                 rule(
-                        "only PartitionLog reads a partition's entries, from memory or from the disk",
+                        "only PartitionLog and its tasks read a partition's entries, from memory or from the disk",
                         noClasses()
                                 .that()
                                 .resideInAnyPackage(
                                         "io.quorate.node.replication.partition..", "io.quorate.node.cluster.report..")
                                 .and()
                                 .doNotHaveSimpleName("PartitionLog")
+                                .and()
+                                .doNotHaveSimpleName("ReadTasks")
                                 .should()
                                 .accessTargetWhere(describe("reads entries", access -> Set.of(
                                                 "RaftCore.tailEntry", "LogStore.read", "LogAccess.offload")

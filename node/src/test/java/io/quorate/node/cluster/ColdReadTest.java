@@ -155,7 +155,8 @@ class ColdReadTest {
         for (int offset = 0; offset < 6; offset++) {
             assertEquals(offset, await(findOffset(times.get(offset))).value().offset());
             assertEquals(
-                    offset, await(findRecord(10L * offset)).value().orElseThrow().offset());
+                    offset,
+                    await(findRecord(10L * offset)).value().orElseThrow().offset());
         }
         node.bucketHangs = true;
         List<OptionalLong> found = new ArrayList<>();

@@ -4,12 +4,15 @@ package io.quorate.node.replication.replica;
 import io.quorate.node.api.Budget;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.base.Shelf;
+import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.replication.bucket.PackCache;
 import io.quorate.node.replication.bucket.TieredShelf;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.disk.UnflushedBudget;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.Transport;
 import io.quorate.node.time.ClusterClock;
@@ -62,6 +65,21 @@ public record ReplicaContext(
         Features features,
         ReadTurns readTurns,
         Optional<ArchiveAccess> archive) {
+
+    /**
+     * The archive, as the replicas of a node use it.
+     *
+     * @param turns limits the chunks that are read from the bucket at once
+     * @param searches limits the searches that wait for the bucket
+     */
+    public record ArchiveAccess(
+            ArchiveSetup setup, SegmentUpkeep.Archived archived, PackCache cache, ReadTurns turns, Budget searches) {
+        private static final int MAX_SEARCHES = 256;
+
+        public ArchiveAccess(ArchiveSetup setup, SegmentUpkeep.Archived archived, Clock clock, int maxBatchBytes) {
+            this(setup, archived, new PackCache(setup, clock), new ReadTurns(maxBatchBytes), new Budget(MAX_SEARCHES));
+        }
+    }
 
     /** Adds the packs in the bucket to a group's shelf. Neither the read thread nor the background thread may read those. */
     public Shelf tiered(Shelf local, long groupId) {
