@@ -57,6 +57,20 @@ public interface Admin {
 
     void deleteTopic(String topic);
 
+    /**
+     * Begins to restore a topic from the cluster's archive, also a deleted one, with its partitions, offsets and settings.
+     * Repeat the call until its stage is {@code DONE}; it never makes a second topic. A restore that has failed throws.
+     *
+     * @param newName must be free; it may be the same name
+     * @param at empty: all records of the newest topic with this name
+     * @param changes the settings that are to differ
+     * @param dryRun begins nothing, and returns the plan, or the progress of a restore that has begun
+     */
+    default RestoreInfo restoreTopic(
+            String topic, String newName, Optional<Instant> at, TopicOptions changes, boolean dryRun) {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot restore topics");
+    }
+
     TailInfo tail(String topic, int partition);
 
     /**
@@ -192,6 +206,14 @@ public interface Admin {
             this(partition, groupId, replicas, leaderId, generation, List.of(), List.of());
         }
     }
+
+    /**
+     * @param stage PLANNING, PLANNED (only in a dry run), COPYING, STARTING or DONE
+     * @param at the time whose records the topic gets; not known while PLANNING
+     * @param bytes about how much is copied within the bucket
+     * @param plan only if PLANNED: sentences for people
+     */
+    record RestoreInfo(String stage, Instant at, long bytes, long copiedBytes, List<String> plan) {}
 
     record TailInfo(long lowWatermark, long highWatermark, long generation) {}
 

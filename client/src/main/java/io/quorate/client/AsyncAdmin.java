@@ -4,10 +4,12 @@ package io.quorate.client;
 import io.quorate.client.Admin.ClusterInfo;
 import io.quorate.client.Admin.NodeAnswer;
 import io.quorate.client.Admin.RebalanceInfo;
+import io.quorate.client.Admin.RestoreInfo;
 import io.quorate.client.Admin.TailInfo;
 import io.quorate.client.Admin.TopicInfo;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -43,6 +45,12 @@ public interface AsyncAdmin {
 
     /** See {@link Admin#deleteTopic(String)}. */
     CompletableFuture<Void> deleteTopic(String topic);
+
+    /** See {@link Admin#restoreTopic}. */
+    default CompletableFuture<RestoreInfo> restoreTopic(
+            String topic, String newName, Optional<Instant> at, TopicOptions changes, boolean dryRun) {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot restore topics");
+    }
 
     /** See {@link Admin#tail(String, int)}. */
     CompletableFuture<TailInfo> tail(String topic, int partition);

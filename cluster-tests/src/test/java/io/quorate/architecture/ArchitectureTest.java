@@ -265,10 +265,10 @@ class ArchitectureTest {
                                 .and()
                                 .haveNameNotMatching(".*Codec(\\$.*)?")
                                 .should()
-                                // The registry only keeps that message for the archive.
+                                // The registry only keeps these messages for the archive.
                                 .dependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(GRPC_AND_PROTOBUF)
-                                        .and(describe("are not StoredArchive", type -> !type.getName()
-                                                .contains(".StoredArchive"))))),
+                                        .and(describe("are not StoredArchive or StoredRestore", type -> !type.getName()
+                                                .matches(".*\\.Stored(Archive|Restore).*"))))),
                 rule(
                         "only the command line prints",
                         noClasses()

@@ -30,6 +30,7 @@ import io.quorate.node.cluster.recovery.MissingLogs;
 import io.quorate.node.cluster.report.CaughtUpCheck;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.report.TroubleSurvey;
+import io.quorate.node.cluster.restore.topic.TopicRestores;
 import io.quorate.node.cluster.security.runtime.AccessHistory;
 import io.quorate.node.cluster.security.runtime.LocalSecurity;
 import io.quorate.node.cluster.security.runtime.SecurityDuties;
@@ -122,6 +123,7 @@ final class AdmittedNode {
     private final Questions questions;
     private final Optional<ClusterArchive> archive;
     private final Optional<ArchiveWatch> archiveWatch;
+    private final Optional<TopicRestores> restores;
     private final Transactions transactions;
     private final ConsumerGroups groups;
     private final MissingLogs missingLogs;
@@ -272,6 +274,7 @@ final class AdmittedNode {
                 guard,
                 seams.transport()::requireFeatureLevel,
                 earlier,
+                this::restores,
                 this::afterRegistryChanged);
         questions = new Questions(
                 self,
@@ -295,6 +298,7 @@ final class AdmittedNode {
                 seams.prng()));
         archiveWatch = archive.map(
                 part -> new ArchiveWatch(part, metadata(), host.replicas().reports()));
+        restores = archive.map(found -> new TopicRestores(found, metadata(), this::followRegistry));
         transactions = new Transactions(
                 settings.clientAddress(),
                 settings.transactions(),
@@ -349,6 +353,7 @@ final class AdmittedNode {
                 groups.api(),
                 transactions,
                 security,
+                restores,
                 new CaughtUpCheck(self, loop.clock(), metadata, replicas.reports(), leaders, peers),
                 new LatestValues(loop, settings.maxTailBytes() / 2));
         duties = security.begin(context, metadata, questions, history, router::openInternal, seams.prng());
@@ -380,6 +385,14 @@ final class AdmittedNode {
 
     private ConsumerGroups groups() {
         return groups;
+    }
+
+    private Optional<TopicRestores> restores() {
+        return restores;
+    }
+
+    private void followRegistry() {
+        follower.onRegistryChanged();
     }
 
     private Questions questions() {
@@ -449,6 +462,7 @@ final class AdmittedNode {
         journalUpkeep.check();
         groups.onRegistryChanged();
         archive.ifPresent(ClusterArchive::onRegistryChanged);
+        restores.ifPresent(TopicRestores::onRegistryChanged);
         duties.onRegistryChanged();
     }
 

@@ -5,6 +5,7 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.api.OwnView;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.Topology;
@@ -290,7 +291,12 @@ final class ClusterDescription {
                 topic.replicationFactor(),
                 settingsInEffect(settings, topic),
                 partitions,
-                topic.earlierPartitionCounts());
+                topic.earlierPartitionCounts(),
+                metadata.registry()
+                        .restores()
+                        .whyNotServed(topic.name())
+                        .map(Refusal::message)
+                        .orElse(""));
     }
 
     Topology.Leader leaderOf(long groupId) {

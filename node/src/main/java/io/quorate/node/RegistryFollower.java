@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.admission.PeerGuard;
 import io.quorate.node.cluster.leaders.Gossip;
 import io.quorate.node.cluster.leaders.Leaders;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.restore.topic.TopicRestores;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.hosting.Origin;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
 import java.util.LinkedHashMap;
@@ -40,6 +43,7 @@ final class RegistryFollower implements MetadataService.Listener {
     private final PeerGuard guard;
     private final IntConsumer onFeatureLevel;
     private final EarlierLogs earlier;
+    private final Supplier<Optional<TopicRestores>> restores;
     private final Runnable afterChange;
     /** By name: the topics as the replicas have last followed them. */
     private final Map<String, TopicState> followed = new LinkedHashMap<>();
@@ -67,6 +71,7 @@ final class RegistryFollower implements MetadataService.Listener {
             PeerGuard guard,
             IntConsumer onFeatureLevel,
             EarlierLogs earlier,
+            Supplier<Optional<TopicRestores>> restores,
             Runnable afterChange) {
         this.settings = settings;
         this.metadata = metadata;
@@ -78,6 +83,7 @@ final class RegistryFollower implements MetadataService.Listener {
         this.guard = guard;
         this.onFeatureLevel = onFeatureLevel;
         this.earlier = earlier;
+        this.restores = restores;
         this.afterChange = afterChange;
     }
 
@@ -112,17 +118,30 @@ final class RegistryFollower implements MetadataService.Listener {
 
     /** Passes on only the partitions that have changed. */
     private void follow(TopicState topic) {
+        Optional<StoredRestore> restore = metadata.get().registry().restores().unfinished(topic.name());
+        if (restore.isPresent()) {
+            // Without their origins, the founders would elect the leader of an empty partition.
+            followed.remove(topic.name());
+            restores.get()
+                    .flatMap(found -> found.origins().of(topic, restore.get()))
+                    .ifPresent(origins -> follow(topic, List.of(), origins));
+            return;
+        }
         TopicState before = followed.put(topic.name(), topic);
         if (topic.equals(before)) {
             return;
         }
         List<TopicState.PartitionState> known =
                 before != null && before.settings().equals(topic.settings()) ? before.partitions() : List.of();
+        follow(topic, known, Map.of());
+    }
+
+    private void follow(TopicState topic, List<TopicState.PartitionState> known, Map<Long, Origin> origins) {
         TopicSettings inEffect = ClusterDescription.settingsInEffect(settings, topic);
         for (int number = 0; number < topic.partitions().size(); number++) {
             TopicState.PartitionState partition = topic.partitions().get(number);
             if (number >= known.size() || !partition.equals(known.get(number))) {
-                wantOrLeave(topic, number, partition, inEffect);
+                wantOrLeave(topic, number, partition, inEffect, Optional.ofNullable(origins.get(partition.groupId())));
             }
         }
     }
@@ -137,7 +156,11 @@ final class RegistryFollower implements MetadataService.Listener {
     }
 
     private void wantOrLeave(
-            TopicState topic, int number, TopicState.PartitionState partition, TopicSettings inEffect) {
+            TopicState topic,
+            int number,
+            TopicState.PartitionState partition,
+            TopicSettings inEffect,
+            Optional<Origin> origin) {
         Optional<NodeId> member = partition.memberOn(settings.nodeId());
         if (member.isEmpty()) {
             replicas.leave(partition.groupId(), partition.placement());
@@ -153,7 +176,8 @@ final class RegistryFollower implements MetadataService.Listener {
                 shared(partition.target(), partition.placement()),
                 partition.placement(),
                 partition.replicas().get(0),
-                inEffect));
+                inEffect,
+                origin));
     }
 
     /** Groups with the same members share one object. That saves memory, and keeps it in the processor's caches. */

@@ -26,6 +26,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SessionRefusals;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicRestore;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.Topology;
 import io.quorate.node.api.TransactionApi;
@@ -37,6 +38,7 @@ import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.report.CaughtUpCheck;
+import io.quorate.node.cluster.restore.topic.TopicRestores;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
@@ -63,6 +65,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -96,6 +99,7 @@ final class RequestRouter implements NodeApi {
     private final GroupApi consumerGroups;
     private final TransactionApi transactions;
     private final Security security;
+    private final Optional<TopicRestores> restores;
     private final CaughtUpCheck caughtUp;
     private final LatestValues values;
     private boolean shuttingDown;
@@ -114,6 +118,7 @@ final class RequestRouter implements NodeApi {
             GroupApi consumerGroups,
             TransactionApi transactions,
             Security security,
+            Optional<TopicRestores> restores,
             CaughtUpCheck caughtUp,
             LatestValues values) {
         this.loop = loop;
@@ -130,6 +135,7 @@ final class RequestRouter implements NodeApi {
         this.consumerGroups = consumerGroups;
         this.transactions = transactions;
         this.security = security;
+        this.restores = restores;
         this.caughtUp = caughtUp;
         this.values = values;
     }
@@ -317,7 +323,20 @@ final class RequestRouter implements NodeApi {
 
     @Override
     public void deleteTopic(String topic, long groupId, Consumer<Result<Boolean>> answer) {
-        change(answer, () -> metadata.topicChanges().deleteTopic(topic, groupId, outcomeTo(answer, outcome -> true)));
+        LongConsumer delete = id -> metadata.topicChanges().deleteTopic(topic, id, outcomeTo(answer, outcome -> true));
+        change(
+                answer,
+                () -> restores.ifPresentOrElse(
+                        archived -> archived.beforeDeletion(topic, groupId, delete), () -> delete.accept(groupId)));
+    }
+
+    @Override
+    public void restoreTopic(TopicRestore.Request request, Consumer<Result<TopicRestore>> answer) {
+        change(
+                answer,
+                () -> restores.ifPresentOrElse(
+                        archived -> archived.restore(request, result -> tell(answer, result)),
+                        () -> tell(answer, new Result.Refused<>(TopicRestores.withoutArchive()))));
     }
 
     @Override
@@ -589,6 +608,10 @@ final class RequestRouter implements NodeApi {
 
     /** Redirects the client if the registry places no replica on this node. */
     private Result<GroupName> localGroup(TopicPartition partition, TopicState.PartitionState state) {
+        Optional<Refusal> restoring = metadata.registry().restores().whyNotServed(partition.topic());
+        if (restoring.isPresent()) {
+            return new Result.Refused<>(restoring.get());
+        }
         GroupName group = new GroupName(state.groupId(), partition.topic(), partition.partition());
         if (state.memberOn(self).isEmpty()) {
             return new Result.Refused<>(locator.elsewhere(group, new Membership(state.target())));

@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "topic",
-        header = "Create, list, describe, alter, move and delete topics.",
+        header = "Create, list, describe, alter, move, delete and restore topics.",
         synopsisSubcommandLabel = "VERB")
 public final class TopicVerb extends Verb {
     private TopicVerb(CliContext context) {
@@ -25,7 +25,8 @@ public final class TopicVerb extends Verb {
                 .addSubcommand(new TrimVerb(context))
                 .addSubcommand(new MoveVerb(context))
                 .addSubcommand(new AcceptLossVerb(context))
-                .addSubcommand(new DeleteVerb(context));
+                .addSubcommand(new DeleteVerb(context))
+                .addSubcommand(new TopicRestoreVerb(context));
     }
 
     @Override

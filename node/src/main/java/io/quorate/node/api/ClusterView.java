@@ -320,14 +320,15 @@ public record ClusterView(
             int replicationFactor,
             TopicSettings settings,
             List<PartitionView> partitions,
-            List<Integer> earlierPartitionCounts) {
+            List<Integer> earlierPartitionCounts,
+            String unfinishedRestore) {
         public TopicView {
             partitions = List.copyOf(partitions);
             earlierPartitionCounts = List.copyOf(earlierPartitionCounts);
         }
 
         public TopicView(String name, int replicationFactor, TopicSettings settings, List<PartitionView> partitions) {
-            this(name, replicationFactor, settings, partitions, List.of());
+            this(name, replicationFactor, settings, partitions, List.of(), "");
         }
     }
 

@@ -12,6 +12,8 @@ import java.util.List;
  */
 public record TopicRestore(Stage stage, long atMillis, long bytes, long copiedBytes, List<String> plan) {
     public enum Stage {
+        /** The node still reads the archive. */
+        PLANNING,
         /** Only the answer to a dry run. */
         PLANNED,
         COPYING,

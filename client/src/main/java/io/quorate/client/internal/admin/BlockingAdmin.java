@@ -7,6 +7,7 @@ import io.quorate.client.TopicOptions;
 import io.quorate.client.internal.net.ClientLoop;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -54,6 +55,12 @@ public final class BlockingAdmin implements Admin {
     @Override
     public void deleteTopic(String topic) {
         await(() -> admin.deleteTopic(topic));
+    }
+
+    @Override
+    public RestoreInfo restoreTopic(
+            String topic, String newName, Optional<Instant> at, TopicOptions changes, boolean dryRun) {
+        return await(() -> admin.restoreTopic(topic, newName, at, changes, dryRun));
     }
 
     @Override

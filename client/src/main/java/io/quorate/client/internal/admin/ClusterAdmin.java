@@ -9,6 +9,7 @@ import io.quorate.client.Admin.ClusterInfo;
 import io.quorate.client.Admin.MoveInfo;
 import io.quorate.client.Admin.NodeAnswer;
 import io.quorate.client.Admin.RebalanceInfo;
+import io.quorate.client.Admin.RestoreInfo;
 import io.quorate.client.Admin.TailInfo;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.AsyncAdmin;
@@ -40,6 +41,7 @@ import io.quorate.v1.ReadmitNode;
 import io.quorate.v1.Rebalance;
 import io.quorate.v1.RemoveNode;
 import io.quorate.v1.ReplaceNode;
+import io.quorate.v1.RestoreTopicRequest;
 import io.quorate.v1.Setting;
 import io.quorate.v1.Topic;
 import io.quorate.v1.TopicConfig;
@@ -49,6 +51,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -258,6 +261,31 @@ public final class ClusterAdmin implements AsyncAdmin {
                                 ? completedFuture(DeleteTopicResponse.getDefaultInstance())
                                 : failedFuture(error))
                 .thenRun(() -> notes.run(() -> cluster.deleted(topic)));
+    }
+
+    @Override
+    public CompletableFuture<RestoreInfo> restoreTopic(
+            String topic, String newName, Optional<Instant> at, TopicOptions changes, boolean dryRun) {
+        RestoreTopicRequest request = RestoreTopicRequest.newBuilder()
+                .setTopic(topic)
+                .setNewName(newName)
+                // 0 would mean the newest records.
+                .setAtMs(
+                        at.map(time -> Math.max(1, Durations.epochMillis(time))).orElse(0L))
+                .setConfig(config(changes))
+                .addAllSettings(settingsOf(changes))
+                .setDryRun(dryRun)
+                .build();
+        String what = "restore of topic '" + topic + "'";
+        return (dryRun
+                        ? MetadataRoute.ask(cluster, what, TopicServiceGrpc.getRestoreTopicMethod(), request)
+                        : MetadataRoute.change(cluster, what, TopicServiceGrpc.getRestoreTopicMethod(), request))
+                .thenApply(answer -> new RestoreInfo(
+                        answer.getStage().name().replace("STAGE_", ""),
+                        Instant.ofEpochMilli(answer.getAtMs()),
+                        answer.getBytes(),
+                        answer.getCopiedBytes(),
+                        List.copyOf(answer.getPlanList())));
     }
 
     @Override

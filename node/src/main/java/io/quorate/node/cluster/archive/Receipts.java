@@ -118,6 +118,7 @@ final class Receipts {
     /** See {@link ClusterArchive#flush}. */
     void flush(List<Long> groupIds, long limitMillis, Consumer<Boolean> then) {
         flushes.add(new Flush(groupIds, rounds.begin(groupIds), now() + limitMillis, then));
+        context.loop().schedule(TimeUnit.MILLISECONDS.toNanos(limitMillis), this::answerFlushes);
         soon();
     }
 

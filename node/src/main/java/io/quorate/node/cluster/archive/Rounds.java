@@ -64,6 +64,13 @@ final class Rounds {
         registry.allPartitions().forEach(partition -> all.add(partition.groupId()));
         last = begin(all);
         nextGroupId = registry.nextGroupId();
+        // The groups of an unfinished restore have acknowledged nothing. The receipt still names them, or their folders
+        // would go.
+        registry.topics().values().stream()
+                .filter(topic -> registry.restores().unfinished(topic.name()).isPresent())
+                .flatMap(topic -> topic.partitions().stream())
+                .forEach(partition -> Objects.requireNonNull(groups.get(partition.groupId())).vouched =
+                        vouchOf(partition.groupId(), last));
     }
 
     ArchiveRound begin(List<Long> groupIds) {

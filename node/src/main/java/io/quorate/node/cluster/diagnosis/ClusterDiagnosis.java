@@ -41,7 +41,12 @@ public final class ClusterDiagnosis {
         List<GroupView> groups = new ArrayList<>();
         groups.add(cluster.metadata());
         groups.addAll(cluster.partitions());
-        addGroups(groups);
+        addGroups(where(groups, group -> group.unfinishedRestore().isEmpty()));
+        groups.stream()
+                .map(GroupView::unfinishedRestore)
+                .filter(why -> !why.isEmpty())
+                .distinct()
+                .forEach(why -> warn(0, Cause.TOPIC_RESTORING, why, ""));
         addReplicas(groups, maxReplicas);
         cluster.archive()
                 .flatMap(ArchiveDiagnosis::overdue)

@@ -123,6 +123,7 @@ public record ClusterSnapshot(
      * @param moving            which replicas are on the move, as text; empty if none is
      * @param uncommittedMillis how long entries have waited at the leader while none was committed; 0 if none waits
      * @param lostLogOn         the readmitted nodes whose old disks had its majority, if no replica has an entry
+     * @param unfinishedRestore why its topic is not served yet; empty for most
      */
     public record GroupView(
             String topic,
@@ -138,7 +139,8 @@ public record ClusterSnapshot(
             OptionalLong highWatermark,
             String moving,
             long uncommittedMillis,
-            List<Integer> lostLogOn) {
+            List<Integer> lostLogOn,
+            String unfinishedRestore) {
         /** A leader commits many times a second if there is something to commit. */
         public static final long STUCK_MILLIS = 2_000;
 
@@ -176,6 +178,9 @@ public record ClusterSnapshot(
 
         /** Its state in a few words; empty if there is nothing to say. */
         public String remark() {
+            if (!unfinishedRestore.isEmpty()) {
+                return "not restored yet";
+            }
             if (!hasQuorum()) {
                 return "no quorum";
             }
@@ -340,7 +345,7 @@ public record ClusterSnapshot(
                     .count();
             int wanted = members > MetadataLimits.VOTERS ? FEWEST_SAFE_VOTERS : 0;
             GroupView metadata =
-                    group("", nowhere, first.getMetadata().getGroupId(), registryVoters(), wanted, metadataClaim());
+                    group("", nowhere, first.getMetadata().getGroupId(), registryVoters(), wanted, "", metadataClaim());
             List<GroupView> partitions = partitions();
             return new ClusterSnapshot(
                     first.getClusterId(),
@@ -527,9 +532,11 @@ public record ClusterSnapshot(
         private List<GroupView> partitions() {
             Map<String, Map<Integer, Partition>> known = new TreeMap<>();
             Map<String, Integer> wanted = new TreeMap<>();
+            Map<String, String> restores = new TreeMap<>();
             Map<Long, Claim> claims = new TreeMap<>();
             for (DescribeClusterResponse answer : newestRegistryFirst(answers)) {
                 for (Topic topic : topicsIn(answer)) {
+                    restores.putIfAbsent(topic.getName(), topic.getUnfinishedRestore());
                     wanted.putIfAbsent(
                             topic.getName(), topic.getName().startsWith("@") ? 0 : topic.getReplicationFactor());
                     Map<Integer, Partition> ofTopic = known.computeIfAbsent(topic.getName(), name -> new TreeMap<>());
@@ -556,12 +563,19 @@ public record ClusterSnapshot(
                     partition.getGroupId(),
                     partition.getReplicasList(),
                     wanted.getOrDefault(topic, 0),
+                    restores.getOrDefault(topic, ""),
                     claims.getOrDefault(partition.getGroupId(), NO_CLAIM)))));
             return partitions;
         }
 
         private GroupView group(
-                String topic, Partition partition, long groupId, List<Integer> replicas, int wanted, Claim claim) {
+                String topic,
+                Partition partition,
+                long groupId,
+                List<Integer> replicas,
+                int wanted,
+                String restore,
+                Claim claim) {
             Map<Integer, String> failures = new TreeMap<>();
             Map<Integer, String> quarantined = new TreeMap<>();
             OptionalLong leaderMark = OptionalLong.empty();
@@ -619,7 +633,8 @@ public record ClusterSnapshot(
                     leaderMark.isPresent() ? leaderMark : highestMark,
                     moving(partition),
                     leader.getUncommittedMs(),
-                    live.equals(replicas) && empty.containsAll(replicas) ? readmittedMajority(partition) : List.of());
+                    live.equals(replicas) && empty.containsAll(replicas) ? readmittedMajority(partition) : List.of(),
+                    restore);
         }
 
         /** The old member of a readmitted node leaves, while the node stays. Any other node that leaves may have the log. */

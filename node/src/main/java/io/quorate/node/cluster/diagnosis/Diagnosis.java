@@ -60,6 +60,11 @@ final class Diagnosis {
 
     private Explanation explain() {
         String sentence;
+        if (!group.unfinishedRestore().isEmpty() && group.hasQuorum() && !group.hasLeader()) {
+            return TopicDiagnosis.alone(
+                    group.name(),
+                    new Finding(Cause.TOPIC_RESTORING, Severity.OUTAGE, group.unfinishedRestore(), List.of(), ""));
+        }
         if (!group.hasQuorum()) {
             sentence = group.name() + " has no leader and can have none: "
                     + group.live().size() + " of its " + group.replicas().size() + " replicas can take part, "

@@ -28,6 +28,8 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         UNKNOWN_PARTITION,
         TOPIC_DELETED,
         TOPIC_RECREATED,
+        /** Its restore runs, or has failed. */
+        TOPIC_RESTORING,
         NO_QUORUM,
         LEADER_WITHOUT_MAJORITY,
         ELECTION,

@@ -161,6 +161,10 @@ final class StopCheck {
                         .anyMatch(node -> node.getNodeId() == stopping
                                 && node.getStanding() != NodeStanding.NODE_STANDING_ADDED));
         for (Topic topic : ClusterSnapshot.topicsIn(view)) {
+            if (!topic.getUnfinishedRestore().isEmpty()) {
+                // It serves nothing yet, and its restore outlasts any stop.
+                continue;
+            }
             for (Partition partition : topic.getPartitionsList()) {
                 check(
                         partition.getGroupId(),

@@ -2,12 +2,14 @@
 package io.quorate.node.cluster.metadata;
 
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** A change to the registry. Each change is one entry in the log of the metadata group. */
 public sealed interface Change {
@@ -29,7 +31,8 @@ public sealed interface Change {
         DRAIN_NODE,
         RESTART_STEP,
         RECOVER,
-        ARCHIVE
+        ARCHIVE,
+        RESTORE_TOPIC
     }
 
     Kind kind();
@@ -178,6 +181,15 @@ public sealed interface Change {
         @Override
         public Kind kind() {
             return Kind.ARCHIVE;
+        }
+    }
+
+    /** @param creation present only in the first change of a restore, as are the counts */
+    record RestoreTopic(StoredRestore restore, Optional<CreateTopic> creation, List<Integer> earlierPartitionCounts)
+            implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.RESTORE_TOPIC;
         }
     }
 

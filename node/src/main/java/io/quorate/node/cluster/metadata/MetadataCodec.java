@@ -17,6 +17,7 @@ import io.quorate.internal.v1.MovePartitionCommand;
 import io.quorate.internal.v1.RaiseFeatureLevelCommand;
 import io.quorate.internal.v1.RecoverCommand;
 import io.quorate.internal.v1.RestartStepCommand;
+import io.quorate.internal.v1.RestoreTopicCommand;
 import io.quorate.internal.v1.SettlePartitionCommand;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
@@ -29,6 +30,7 @@ import io.quorate.raft.log.Payload;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Encodes and decodes the entries of the metadata group as {@code quorate.internal.v1.MetadataCommand}. */
 public final class MetadataCodec {
@@ -115,6 +117,14 @@ public final class MetadataCodec {
             case RECOVER -> command.setRecover(recovery((Change.Recover) change));
             case ARCHIVE -> command.setArchive(((Change.Archive) change).state());
             case CREATE_TOPIC -> command.setCreateTopic(creation((Change.CreateTopic) change));
+            case RESTORE_TOPIC -> {
+                Change.RestoreTopic restore = (Change.RestoreTopic) change;
+                RestoreTopicCommand.Builder fields = command.getRestoreTopicBuilder()
+                        .setRestore(restore.restore())
+                        .addAllEarlierPartitionCounts(restore.earlierPartitionCounts());
+                restore.creation().ifPresent(create -> fields.setCreation(creation(create)));
+                yield command;
+            }
             case ALTER_TOPIC -> command.setAlterTopic(alteration((Change.AlterTopic) change));
             case DELETE_TOPIC -> {
                 Change.DeleteTopic delete = (Change.DeleteTopic) change;
@@ -158,6 +168,14 @@ public final class MetadataCodec {
                 .addAllPlacements(placements(create.placements()));
         return command.addAllSettings(
                 RegistryCodec.writeSettings(create.settings().asChange(), command));
+    }
+
+    private static Change.CreateTopic creation(CreateTopicCommand command) {
+        return new Change.CreateTopic(
+                command.getTopic(),
+                command.getReplicationFactor(),
+                RegistryCodec.readSettings(command, command.getSettingsList()).applyTo(TopicSettings.DEFAULT),
+                nodes(command.getPlacementsList()));
     }
 
     private static AlterTopicCommand.Builder alteration(Change.AlterTopic alter) {
@@ -245,15 +263,14 @@ public final class MetadataCodec {
                         command.getRestartStep().getNowMs());
             case RECOVER -> recovery(command.getRecover());
             case ACCESS -> new Change.Access(AccessCodec.decode(command.getAccess()));
-            case CREATE_TOPIC ->
-                new Change.CreateTopic(
-                        command.getCreateTopic().getTopic(),
-                        command.getCreateTopic().getReplicationFactor(),
-                        RegistryCodec.readSettings(
-                                        command.getCreateTopic(),
-                                        command.getCreateTopic().getSettingsList())
-                                .applyTo(TopicSettings.DEFAULT),
-                        nodes(command.getCreateTopic().getPlacementsList()));
+            case CREATE_TOPIC -> creation(command.getCreateTopic());
+            case RESTORE_TOPIC ->
+                new Change.RestoreTopic(
+                        command.getRestoreTopic().getRestore(),
+                        Optional.of(command.getRestoreTopic())
+                                .filter(RestoreTopicCommand::hasCreation)
+                                .map(first -> creation(first.getCreation())),
+                        command.getRestoreTopic().getEarlierPartitionCountsList());
             case DELETE_TOPIC ->
                 new Change.DeleteTopic(
                         command.getDeleteTopic().getTopic(),

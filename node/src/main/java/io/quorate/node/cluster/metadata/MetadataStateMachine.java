@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.metadata;
 
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -65,6 +66,7 @@ public final class MetadataStateMachine implements StateMachine {
 
     private Maintenance maintenance = Maintenance.NONE;
     private StoredArchive archive = StoredArchive.getDefaultInstance();
+    private final Restores restores = new Restores();
     private long appliedTerm;
     private long nextGroupId = 1;
     private int partitions;
@@ -104,6 +106,10 @@ public final class MetadataStateMachine implements StateMachine {
 
     public StoredArchive archive() {
         return archive;
+    }
+
+    public Restores restores() {
+        return restores;
     }
 
     /** Returns a live view of the features that are on. */
@@ -236,7 +242,7 @@ public final class MetadataStateMachine implements StateMachine {
     @Override
     public void apply(LogEntry entry) {
         if (Breaks.lieBetween(appliedTerm, entry.term())) {
-            archive = withoutFolder(archive);
+            setArchive(withoutFolder(archive));
         }
         appliedTerm = entry.term();
         if (entry.type() == EntryType.COMMAND) {
@@ -270,8 +276,9 @@ public final class MetadataStateMachine implements StateMachine {
         Map<String, String> allSettings = settings;
         Maintenance drains = maintenance;
         StoredArchive archived = archive;
+        List<StoredRestore> restored = restores.all();
         return () -> RegistryCodec.encode(
-                next, level, began, allNodes, allTopics, image, allAnswers, allSettings, drains, archived);
+                next, level, began, allNodes, allTopics, image, allAnswers, allSettings, drains, archived, restored);
     }
 
     /**
@@ -291,7 +298,8 @@ public final class MetadataStateMachine implements StateMachine {
                 Map.of(),
                 settings,
                 Maintenance.NONE,
-                withoutFolder(archive.toBuilder().setUntilMs(atMillis).build()));
+                withoutFolder(archive.toBuilder().setUntilMs(atMillis).build()),
+                restores.allIn(0));
     }
 
     @Override
@@ -305,6 +313,7 @@ public final class MetadataStateMachine implements StateMachine {
         settings = registry.settings();
         maintenance = registry.maintenance();
         archive = registry.archive();
+        restores.replaceAll(registry.restores());
         appliedTerm = snapshot.last().term();
         topics.clear();
         onlyCopies.clear();
@@ -349,13 +358,37 @@ public final class MetadataStateMachine implements StateMachine {
             }
             case RECOVER -> recover((Change.Recover) change);
             case ARCHIVE -> {
-                archive = ((Change.Archive) change).state();
+                setArchive(((Change.Archive) change).state());
                 yield new Outcome.ArchiveChanged();
             }
-            case CREATE_TOPIC -> create((Change.CreateTopic) change);
+            case CREATE_TOPIC -> create((Change.CreateTopic) change, List.of());
+            case RESTORE_TOPIC -> restoreTopic((Change.RestoreTopic) change);
             case ALTER_TOPIC -> alter((Change.AlterTopic) change);
             case DELETE_TOPIC -> delete((Change.DeleteTopic) change);
         };
+    }
+
+    private void setArchive(StoredArchive next) {
+        archive = next;
+        restores.replaceAll(restores.allIn(next.getFolder()));
+    }
+
+    private Outcome restoreTopic(Change.RestoreTopic change) {
+        StoredRestore restore = change.restore();
+        Outcome outcome = change.creation()
+                .map(creation -> create(creation, change.earlierPartitionCounts()))
+                .orElseGet(() -> restores.unfinished(restore.getTopic())
+                        .filter(known -> known.getGroupId() == restore.getGroupId() && Restores.isRunning(known))
+                        .flatMap(known -> topic(known.getTopic()))
+                        .<Outcome>map(Outcome.TopicChanged::new)
+                        .orElseGet(() -> new Outcome.Refused(
+                                Refusal.of(Reason.CHANGE_REFUSED, "the restore has ended meanwhile"))));
+        if (outcome instanceof Outcome.TopicChanged changed) {
+            restores.put(
+                    restore.toBuilder().setGroupId(groupOf(changed.topic())).build());
+            restores.replaceAll(restores.allIn(archive.getFolder()));
+        }
+        return outcome;
     }
 
     /** Gives up the folder. After a break, the entries in it are of another history. */
@@ -514,7 +547,7 @@ public final class MetadataStateMachine implements StateMachine {
                 topicOf(name.get()).with(name.get().partition(), partition.get().settle()));
     }
 
-    private Outcome create(Change.CreateTopic create) {
+    private Outcome create(Change.CreateTopic create, List<Integer> earlierPartitionCounts) {
         if (topics.containsKey(create.topic())) {
             return new Outcome.Refused(topicExists(create.topic()));
         }
@@ -526,7 +559,11 @@ public final class MetadataStateMachine implements StateMachine {
             return new Outcome.Refused(refusal.get());
         }
         return put(new TopicState(
-                create.topic(), create.replicationFactor(), create.settings(), withGroups(create.placements())));
+                create.topic(),
+                create.replicationFactor(),
+                create.settings(),
+                withGroups(create.placements()),
+                earlierPartitionCounts));
     }
 
     private Outcome alter(Change.AlterTopic alter) {
@@ -542,6 +579,10 @@ public final class MetadataStateMachine implements StateMachine {
                         Math.min(alreadyAdded, alter.added().size()),
                         alter.added().size());
         Optional<Refusal> refusal = checkGroupId(topic, alter.groupId())
+                .or(() -> added.isEmpty()
+                        ? Optional.empty()
+                        : restores.whyNotServed(topic.name())
+                                .map(why -> Refusal.of(Reason.CHANGE_REFUSED, why.message())))
                 .or(() -> tooManyPartitions(count, added.size()))
                 .or(() -> tooFewNodes(alter.replicationFactor()))
                 .or(() -> EnoughNodes.toHold(added, loads()))
@@ -574,6 +615,7 @@ public final class MetadataStateMachine implements StateMachine {
             return new Outcome.Refused(wrongGroup.get());
         }
         topics.remove(delete.topic());
+        restores.remove(delete.topic());
         index.remove(topic);
         onlyCopies.clear();
         partitions -= topic.partitions().size();
@@ -605,7 +647,7 @@ public final class MetadataStateMachine implements StateMachine {
         return created;
     }
 
-    static Refusal topicExists(String topic) {
+    public static Refusal topicExists(String topic) {
         return Refusal.of(Reason.TOPIC_EXISTS, "topic \"" + topic + "\" exists already")
                 .with("topic", topic);
     }

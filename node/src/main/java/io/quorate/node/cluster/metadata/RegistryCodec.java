@@ -11,6 +11,7 @@ import io.quorate.internal.v1.RegisteredNodeState;
 import io.quorate.internal.v1.RegisteredPartition;
 import io.quorate.internal.v1.RegisteredTopic;
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
@@ -58,7 +59,8 @@ final class RegistryCodec {
             Map<String, String> answers,
             Map<String, String> settings,
             Maintenance maintenance,
-            StoredArchive archive) {}
+            StoredArchive archive,
+            List<StoredRestore> restores) {}
 
     /** A setting that has a field of its own, which every release reads. */
     private record OwnField(String name, TopicSetting<Long> setting) {}
@@ -80,12 +82,14 @@ final class RegistryCodec {
             Map<String, String> answers,
             Map<String, String> settings,
             Maintenance maintenance,
-            StoredArchive archive) {
+            StoredArchive archive,
+            List<StoredRestore> restores) {
         MetadataState.Builder state = MetadataState.newBuilder()
                 .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
                 .setFeatureLevel(featureLevel)
                 .setBeganWithCompaction(beganWithCompaction)
                 .setNextGroupId(nextGroupId)
+                .addAllRestores(restores)
                 .addAllSettings(SettingsCodec.encode(settings));
         if (!maintenance.equals(Maintenance.NONE)) {
             state.setMaintenance(MaintenanceCodec.encode(maintenance));
@@ -186,7 +190,8 @@ final class RegistryCodec {
                 answers,
                 SettingsCodec.decode(state.getSettingsList()),
                 MaintenanceCodec.decode(state.getMaintenance()),
-                state.getArchive());
+                state.getArchive(),
+                state.getRestoresList());
     }
 
     private static TopicState decode(RegisteredTopic topic) {

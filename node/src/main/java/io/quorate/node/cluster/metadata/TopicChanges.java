@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -72,8 +74,37 @@ public final class TopicChanges {
                                 copies,
                                 completed(settings.asChange(), TopicSettings.DEFAULT)
                                         .applyTo(settings),
+                                creation -> creation,
                                 answer),
                         why -> answer.accept(new Outcome.Refused(why)));
+    }
+
+    /** Creates the topic of a restore, in the likeness of another. */
+    public void beginRestore(StoredRestore restore, TopicState like, int replicationFactor, Consumer<Outcome> answer) {
+        int partitions = like.partitions().size();
+        planTopic(restore.getTopic(), partitions, replicationFactor, like.settings(), whyNotLeading)
+                .ifOkOrElse(
+                        copies -> create(
+                                restore.getTopic(),
+                                partitions,
+                                copies,
+                                like.settings(),
+                                creation -> new Change.RestoreTopic(
+                                        restore, Optional.of(creation), like.earlierPartitionCounts()),
+                                answer),
+                        why -> answer.accept(new Outcome.Refused(why)));
+    }
+
+    public void changeRestore(StoredRestore restore, Consumer<Outcome> answer) {
+        proposer.accept(new Change.RestoreTopic(restore, Optional.empty(), List.of()), answer);
+    }
+
+    /** Goes on only on the leader, when its registry has every acknowledged change and knows the archive. */
+    public void whenAbleToRestore(String topic, Consumer<Refusal> refused, Runnable then) {
+        TopicName.checkChangeable(topic)
+                .or(whyNotLeading)
+                .or(() -> features.whyNotOn(Feature.ARCHIVE, "restores of topics"))
+                .ifPresentOrElse(refused, () -> whenUpToDate.accept(refused, then));
     }
 
     /** Checks a {@link #createTopic} against the registry of any node. Returns the number of replicas. */
@@ -117,7 +148,7 @@ public final class TopicChanges {
                 .or(() -> whyNoPlace(topic.topic(), partitions, settings))
                 .ifPresentOrElse(
                         why -> answer.accept(new Outcome.Refused(why)),
-                        () -> create(topic.topic(), partitions, copies, settings, answer));
+                        () -> create(topic.topic(), partitions, copies, settings, creation -> creation, answer));
     }
 
     private Optional<Refusal> whyNoPlace(String topic, int partitions, TopicSettings settings) {
@@ -127,7 +158,13 @@ public final class TopicChanges {
                 .or(this::whyNoRoom);
     }
 
-    private void create(String topic, int partitions, int copies, TopicSettings settings, Consumer<Outcome> answer) {
+    private void create(
+            String topic,
+            int partitions,
+            int copies,
+            TopicSettings settings,
+            Function<Change.CreateTopic, Change> change,
+            Consumer<Outcome> answer) {
         List<List<NodeId>> placed = reconciler.place(Math.max(1, partitions), copies, settings);
         reconciler
                 .whyNoMajority(placed)
@@ -135,7 +172,8 @@ public final class TopicChanges {
                 .filter(why -> registry.topic(topic).isEmpty())
                 .ifPresentOrElse(
                         why -> answer.accept(new Outcome.Refused(why)),
-                        () -> proposer.accept(new Change.CreateTopic(topic, copies, settings, placed), answer));
+                        () -> proposer.accept(
+                                change.apply(new Change.CreateTopic(topic, copies, settings, placed)), answer));
     }
 
     /**

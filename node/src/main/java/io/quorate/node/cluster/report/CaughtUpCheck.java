@@ -84,7 +84,12 @@ public final class CaughtUpCheck {
                     .partition(groupId)
                     .flatMap(partition -> partition.memberOn(self))
                     .isPresent();
-            if (isStillHere && !staysLeaderless()) {
+            // An unfinished restore has no replica to wait for.
+            boolean isRestoring = metadata.registry()
+                    .nameOf(groupId)
+                    .flatMap(name -> metadata.registry().restores().unfinished(name.topic()))
+                    .isPresent();
+            if (isStillHere && !isRestoring && !staysLeaderless()) {
                 openQuestions++;
                 replicas.awaitLinearizable(groupId, this);
             }

@@ -82,6 +82,7 @@ public final class ViewCodec {
                 .setName(view.name())
                 .setReplicationFactor(view.replicationFactor())
                 .addAllEarlierPartitionCounts(view.earlierPartitionCounts())
+                .setUnfinishedRestore(view.unfinishedRestore())
                 .setConfig(TopicConfig.newBuilder()
                         .setMaxBatchBytes(Math.toIntExact(settings.get(TopicSetting.MAX_BATCH_BYTES)))
                         .setRetentionMs(settings.get(TopicSetting.RETENTION_MS))

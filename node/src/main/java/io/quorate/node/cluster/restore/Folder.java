@@ -74,7 +74,7 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
                 .orElseThrow(() -> outside(atMillis.orElseThrow(), lives));
     }
 
-    static RecoveryRefusedException outside(long atMillis, List<Folder> lives) {
+    public static RecoveryRefusedException outside(long atMillis, List<Folder> lives) {
         return new RecoveryRefusedException(
                 "the archive does not reach " + Instant.ofEpochMilli(atMillis),
                 "choose a time "

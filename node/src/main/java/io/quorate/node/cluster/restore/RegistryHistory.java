@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.restore;
 
+import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Outcome;
@@ -23,6 +24,9 @@ public final class RegistryHistory {
     private final List<Deleted> deleted = new ArrayList<>();
     private final MetadataStateMachine registry = new MetadataStateMachine(this::onOutcome);
     private long stampMillis;
+
+    /** The topics whose restore was unfinished before the present entry. Their deletion has taken no records. */
+    private List<String> unfinished = List.of();
 
     private RegistryHistory() {}
 
@@ -69,6 +73,9 @@ public final class RegistryHistory {
             reach = log.reachFrom(start.snapshotIndex());
             log.read(start.snapshotIndex() + 1, reach, entry -> {
                 history.stampMillis = entry.timestampMillis();
+                history.unfinished = history.registry.restores().unfinished().stream()
+                        .map(StoredRestore::getTopic)
+                        .toList();
                 history.registry.apply(entry);
                 return true;
             });
@@ -81,7 +88,8 @@ public final class RegistryHistory {
     }
 
     private void onOutcome(EntryId entry, Outcome outcome) {
-        if (outcome instanceof Outcome.TopicDeleted gone) {
+        if (outcome instanceof Outcome.TopicDeleted gone
+                && !unfinished.contains(gone.topic().name())) {
             deleted.add(new Deleted(gone.topic(), stampMillis));
         }
     }

@@ -60,6 +60,9 @@ public final class RestorePoint {
         /** By the next group id after it: each entry ahead of the cut that has created groups. */
         final NavigableMap<Long, Long> creations = new TreeMap<>();
 
+        /** A topic's restore has begun after the time. Its groups have no log that reaches back to that. */
+        boolean hasEnded;
+
         @Override
         public void restore(GroupSnapshot snapshot) {
             registry.restore(snapshot);
@@ -67,13 +70,20 @@ public final class RestorePoint {
 
         @Override
         public void apply(LogEntry entry, boolean isAhead) {
+            if (hasEnded) {
+                return;
+            }
             long before = registry.nextGroupId();
             if (isAhead && creations.isEmpty()) {
                 note(0);
             }
             registry.apply(entry);
             if (isAhead && registry.nextGroupId() > before) {
-                note(entry.index());
+                hasEnded =
+                        registry.restores().unfinished().stream().anyMatch(restore -> restore.getGroupId() == before);
+                if (!hasEnded) {
+                    note(entry.index());
+                }
             }
         }
 
@@ -107,7 +117,9 @@ public final class RestorePoint {
         LogCut ofRegistry = cutOf(GroupName.METADATA);
         Groups groups = new Groups();
         ofRegistry.scan(Optional.of(groups));
-        groups.note(0);
+        if (!groups.hasEnded) {
+            groups.note(0);
+        }
 
         List<GroupName> names = Stream.concat(
                         ending.stream(), groups.names.values().stream().filter(isWanted))

@@ -199,6 +199,11 @@ public final class Actions {
         return on("topic", topic, needs("DeleteTopic", topic(DELETE, topic)));
     }
 
+    /** The archive has the records of topics whose rules are gone, or were meant for an earlier owner of the name. */
+    public static Action restoreTopic(String topic, boolean dryRun) {
+        return dryRun ? administrative("RestoreTopic") : on("topic", topic, administrative("RestoreTopic"));
+    }
+
     public static Action alterClusterSettings(boolean dryRun) {
         Action alter = action("ChangeCluster", caller -> List.of(partOf(Right.ALTER_CLUSTER, ALTER_CONFIGS, caller)));
         return dryRun ? alter : onCluster(alter);

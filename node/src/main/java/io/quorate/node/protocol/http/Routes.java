@@ -90,7 +90,12 @@ final class Routes {
                 Route.of("POST", "/v1/topics", TopicServiceGrpc.getCreateTopicMethod(), "Create a topic"),
                 Route.of("GET", TOPIC, TopicServiceGrpc.getDescribeTopicMethod(), "Describe a topic"),
                 Route.of("PATCH", TOPIC, TopicServiceGrpc.getAlterTopicMethod(), "Change settings or add partitions"),
-                Route.of("DELETE", TOPIC, TopicServiceGrpc.getDeleteTopicMethod(), "Delete a topic"));
+                Route.of("DELETE", TOPIC, TopicServiceGrpc.getDeleteTopicMethod(), "Delete a topic"),
+                Route.of(
+                        "POST",
+                        TOPIC + "/restore",
+                        TopicServiceGrpc.getRestoreTopicMethod(),
+                        "Restore a topic from the archive"));
     }
 
     private static List<Route> groups() {

@@ -7,6 +7,7 @@ import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicRestore;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
@@ -23,6 +24,8 @@ import io.quorate.v1.DescribeTopicRequest;
 import io.quorate.v1.DescribeTopicResponse;
 import io.quorate.v1.ListTopicsRequest;
 import io.quorate.v1.ListTopicsResponse;
+import io.quorate.v1.RestoreTopicRequest;
+import io.quorate.v1.RestoreTopicResponse;
 import io.quorate.v1.TopicConfig;
 import io.quorate.v1.TopicServiceGrpc;
 import java.util.Map;
@@ -56,6 +59,16 @@ public final class TopicGrpcService implements BindableService {
             throw new InvalidRequestException(refused.refusal());
         }
         return ((Result.Ok<TopicSettings.Change>) all).value();
+    }
+
+    private static RestoreTopicResponse toProto(TopicRestore restore) {
+        return RestoreTopicResponse.newBuilder()
+                .setStage(RestoreTopicResponse.Stage.valueOf("STAGE_" + restore.stage()))
+                .setAtMs(restore.atMillis())
+                .setBytes(restore.bytes())
+                .setCopiedBytes(restore.copiedBytes())
+                .addAllPlan(restore.plan())
+                .build();
     }
 
     private static final class Handlers extends TopicServiceGrpc.TopicServiceImplBase {
@@ -144,6 +157,23 @@ public final class TopicGrpcService implements BindableService {
                                 result -> Answers.send(client, result, topic -> AlterTopicResponse.newBuilder()
                                         .setTopic(ViewCodec.withDefaults(topic))
                                         .build()));
+            } catch (InvalidRequestException invalid) {
+                client.onError(ErrorMapping.toStatus(invalid.refusal()));
+            }
+        }
+
+        @Override
+        public void restoreTopic(RestoreTopicRequest request, StreamObserver<RestoreTopicResponse> client) {
+            try {
+                TopicRestore.Request asked = new TopicRestore.Request(
+                        request.getTopic(),
+                        request.getNewName().isEmpty() ? request.getTopic() : request.getNewName(),
+                        Requests.number("at_ms", request.getAtMs()),
+                        settings(request.getConfig(), SettingsCodec.decode(request.getSettingsList())),
+                        request.getDryRun());
+                CurrentCall.grant()
+                        .node()
+                        .restoreTopic(asked, result -> Answers.send(client, result, TopicGrpcService::toProto));
             } catch (InvalidRequestException invalid) {
                 client.onError(ErrorMapping.toStatus(invalid.refusal()));
             }

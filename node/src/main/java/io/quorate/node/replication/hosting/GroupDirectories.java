@@ -255,6 +255,29 @@ public final class GroupDirectories {
         return read(name.groupId(), own.isPresent() ? withSegmentsOf(own.getAsInt()) : config.asOneOf(replicas));
     }
 
+    /**
+     * Begins a log at its origin, unless it has entries. The base comes first, as it does before a leader's snapshot, so a crash
+     * leaves a state that any replica can be in. After a failure the log is closed.
+     */
+    GroupLog beginAt(Origin origin, GroupName name, GroupLog log) {
+        if (log.store().recovered().terms().lastIndex() > 0
+                || log.store().damage().isPresent()) {
+            return log;
+        }
+        try (LogStore store = log.store()) {
+            if (origin.base().floor() > bases().find(name.groupId(), 0).floor()) {
+                bases().hold(name.groupId(), origin.base());
+            }
+            long term = origin.snapshot().last().term();
+            if (store.hardState().term() < term) {
+                store.putHardState(new HardState(term, Optional.empty()));
+                store.force();
+            }
+            store.resetTo(origin.snapshot());
+        }
+        return openPartition(name);
+    }
+
     record Opened(GroupLog log, HeldBase base) {}
 
     /** Finds the base of an open log. After a failure the log is closed. */

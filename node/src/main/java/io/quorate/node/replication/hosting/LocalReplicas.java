@@ -73,6 +73,7 @@ public final class LocalReplicas {
      * @param placement version of the placement that wants these members
      * @param preferred node of the preferred leader
      * @param settings those of the topic, as they are in effect on this node
+     * @param origin takes the place of an empty log
      */
     public record Wanted(
             GroupName name,
@@ -81,7 +82,8 @@ public final class LocalReplicas {
             Membership target,
             int placement,
             NodeId preferred,
-            TopicSettings settings) {}
+            TopicSettings settings,
+            Optional<Origin> origin) {}
 
     private final ReplicaContext context;
     private final GroupDirectories directories;
@@ -257,6 +259,9 @@ public final class LocalReplicas {
                             return directories
                                     .tenures()
                                     .open(wanted.name(), MemberId.tenure(wanted.member()), wanted.founders())
+                                    .map(log -> wanted.origin()
+                                            .map(origin -> directories.beginAt(origin, wanted.name(), log))
+                                            .orElse(log))
                                     .map(log ->
                                             directories.withBase(wanted.name().groupId(), log));
                         },

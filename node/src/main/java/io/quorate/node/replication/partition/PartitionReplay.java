@@ -2,10 +2,13 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.transaction.AbortedRange;
 import io.quorate.node.replication.transaction.Marker;
 import io.quorate.node.replication.transaction.TransactionTable;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +23,20 @@ public final class PartitionReplay {
     public PartitionReplay(GroupName name) {
         machine = new PartitionStateMachine(
                 name, (entry, command) -> marker = command instanceof MarkerCommand found ? found.marker() : null);
+    }
+
+    /**
+     * The state of a partition whose records are all in its base, and which knows no producer.
+     *
+     * @param hasAborted whether the base flags batches. An empty range then tells committed readers to expect holes
+     */
+    public static Payload stateWith(long lowWatermark, long nextOffset, boolean hasAborted) {
+        TransactionTable.State holes = new TransactionTable.State(
+                List.of(), List.of(new AbortedRange(0, nextOffset, nextOffset)), List.of(), List.of());
+        return PartitionCodec.encode(
+                new Trim(lowWatermark, 0),
+                new ProducerTable().view(),
+                hasAborted ? Optional.of(holes) : Optional.empty());
     }
 
     public void restore(GroupSnapshot snapshot) {

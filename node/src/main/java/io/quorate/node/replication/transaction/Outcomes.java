@@ -46,6 +46,13 @@ public record Outcomes(
         return batch -> !near.isEmpty() && contains(near, batch);
     }
 
+    /** Returns a test for any batch, by these ranges alone. */
+    public static Predicate<StoredBatch> abortedIn(List<AbortedRange> ranges) {
+        NavigableSet<AbortedRange> all = new TreeSet<>(BY_PRODUCER);
+        all.addAll(ranges);
+        return batch -> contains(all, batch);
+    }
+
     private static void addBetween(long from, long to, List<AbortedRange> ranges, Set<AbortedRange> near) {
         for (AbortedRange range : ranges) {
             if (range.firstOffset() < to && range.nextOffset() > from) {

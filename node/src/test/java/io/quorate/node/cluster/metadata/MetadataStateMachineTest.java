@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicSetting;
@@ -78,6 +79,13 @@ class MetadataStateMachineTest {
                 new Change.RestartStep(restartStep(1, ClusterChange.RestartStep.Action.PAUSE), 5),
                 new Change.SettlePartition(1, 3),
                 new Change.Archive(StoredArchive.newBuilder().setFolder(7).build()),
+                new Change.RestoreTopic(
+                        StoredRestore.newBuilder()
+                                .setTopic("copy")
+                                .setSource("orders")
+                                .build(),
+                        Optional.of(new Change.CreateTopic("copy", 3, TopicSettings.DEFAULT, placements(2))),
+                        List.of(1)),
                 new Change.Recover(
                         1_000_007,
                         List.of(new Change.Recover.Member(new NodeId(2), 1, -7)),

@@ -101,7 +101,8 @@ class HostedReplicaTest {
                 members,
                 0,
                 SELF,
-                TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1024L)));
+                TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1024L),
+                Optional.empty()));
     }
 
     private Refusal refusal(long groupId) {

@@ -98,7 +98,8 @@ class LocalReplicasTest {
                 members,
                 tenure,
                 SELF,
-                TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1024L)));
+                TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1024L),
+                Optional.empty()));
     }
 
     @Test

@@ -78,6 +78,9 @@ final class MethodRules {
                 rule(TopicServiceGrpc.getDescribeTopicMethod(), request -> Actions.describeTopic(request.getTopic())),
                 rule(TopicServiceGrpc.getCreateTopicMethod(), request -> Actions.createTopic(request.getTopic())),
                 rule(TopicServiceGrpc.getDeleteTopicMethod(), request -> Actions.deleteTopic(request.getTopic())),
+                rule(
+                        TopicServiceGrpc.getRestoreTopicMethod(),
+                        request -> Actions.restoreTopic(request.getTopic(), request.getDryRun())),
                 rule(TopicServiceGrpc.getAlterTopicMethod(), MethodRules::toAlter));
     }
 
