@@ -66,6 +66,18 @@ class ForgottenProducerTest {
     }
 
     @Test
+    @DisplayName("a producer with an open transaction is remembered, and a later one that is forgotten is told so")
+    void openTransaction() {
+        TransactionalWriter writer = new TransactionalWriter(cluster, "teller");
+        writer.write(orders, "a=1");
+        long began = target(cluster.leader(orders), orders).nextOffset();
+        append(FIRST, ProducerTable.MAX_PRODUCERS + 1);
+
+        assertTrue(writer.send(orders, true, writer.batch(0, "a=1")).duplicate);
+        assertEquals(Reason.UNKNOWN_PRODUCER, retry(FIRST, began).refusal.reason());
+    }
+
+    @Test
     @DisplayName("idempotency keys push out the oldest key and no producer, also after a restart")
     void keys() {
         cluster.append(orders, batch(FIRST, 2, 0, "x"));

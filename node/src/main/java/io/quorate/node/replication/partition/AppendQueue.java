@@ -5,6 +5,7 @@ import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.replication.replica.ReadBarrier;
+import io.quorate.node.replication.transaction.TransactionTable;
 import io.quorate.raft.log.EntryId;
 import io.quorate.wire.BatchHeader;
 import java.util.ArrayDeque;
@@ -91,6 +92,7 @@ final class AppendQueue {
     }
 
     private final ProducerTable applied;
+    private final TransactionTable transactions;
     private final Budget budget;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
     /** Proposals of idempotent producers that are not applied yet, oldest first. */
@@ -101,8 +103,9 @@ final class AppendQueue {
 
     private long ledGeneration;
 
-    AppendQueue(ProducerTable applied, Budget budget) {
+    AppendQueue(ProducerTable applied, TransactionTable transactions, Budget budget) {
         this.applied = applied;
+        this.transactions = transactions;
         this.budget = budget;
     }
 
@@ -145,7 +148,9 @@ final class AppendQueue {
     ProducerVerdict check(BatchHeader header, OptionalLong triedSince) {
         ArrayDeque<Waiting> underWay = header.producerId() == 0 ? null : proposals.of(header.producerId());
         if (underWay == null) {
-            return triedSince.isPresent() && applied.mayHaveForgotten(header.producerId(), triedSince.getAsLong())
+            return triedSince.isPresent()
+                            && applied.mayHaveForgotten(
+                                    header.producerId(), triedSince.getAsLong(), transactions.isUsed())
                     ? new ProducerVerdict.UnknownProducer()
                     : applied.check(header);
         }

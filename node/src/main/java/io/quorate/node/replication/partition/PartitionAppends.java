@@ -76,7 +76,7 @@ final class PartitionAppends {
         this.name = partition.name();
         this.replica = partition.replica();
         this.machine = partition.machine();
-        this.queue = new AppendQueue(machine.producers(), budget);
+        this.queue = new AppendQueue(machine.producers(), machine.transactions(), budget);
         this.retries = new RetryCheck(partition);
         this.transactions = partition.transactions();
         configure(settings);

@@ -14,6 +14,7 @@ import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.LongPredicate;
 
 /**
  * The state of a partition apart from its records: the next offset, the start of the log, the producers' sequences
@@ -27,6 +28,7 @@ public final class PartitionStateMachine implements StateMachine {
     private final BiConsumer<EntryId, PartitionCommand> onCommand;
     private final ProducerTable producers = new ProducerTable();
     private final TransactionTable transactions = new TransactionTable();
+    private final LongPredicate isInTransaction = producerId -> transactions.openOf(producerId) != null;
     private long nextOffset;
     private long lowWatermark;
     private long keepFromIndex;
@@ -134,7 +136,7 @@ public final class PartitionStateMachine implements StateMachine {
             lastGeneration = appliedTerm;
             // The batch was verified before it entered the log. On disk, the log's own checksum protects it.
             Payload batch = entry.payload();
-            producers.append(BatchHeader.read(batch.array(), batch.arrayOffset()), entry.baseOffset());
+            producers.append(BatchHeader.read(batch.array(), batch.arrayOffset()), entry.baseOffset(), isInTransaction);
             nextOffset = entry.nextOffset();
         } else if (entry.type() == EntryType.COMMAND) {
             carryOut(PartitionCodec.decodeCommand(entry.payload()), entry);

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Ranges that are contiguous in both sequence and offset are merged. At its limits, the table forgets a producer's
- * oldest range, or the producer that appended least recently. A newer epoch starts again at sequence 0 and drops the
+ * oldest range, or the producer that appended least recently and has no open transaction. A newer epoch starts again at sequence 0 and drops the
  * ranges of the older one.
  *
  * <p>An idempotency key is a producer with one batch, which is marked by {@link AppendTarget#KEY_SEQUENCE}. Keys are
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 public final class ProducerTable {
     public static final int MAX_RANGES_PER_PRODUCER = 64;
     public static final int MAX_PRODUCERS = 10_000;
+
+    /** This part of the table may be spared for open transactions. A partition takes no more of those. */
+    private static final int SPARED_PART = 10;
 
     /** A producer that has counted this far means {@link AppendTarget#KEY_SEQUENCE} as its own sequence. */
     private static final long FAR_SEQUENCE = 1L << 30;
@@ -291,20 +295,29 @@ public final class ProducerTable {
 
     /**
      * Whether an unknown producer may have appended at or after this offset. Only a full table forgets producers, and a
-     * forgotten producer appended less recently than all producers in the table.
+     * forgotten producer appended less recently than all producers in the table, apart from those that were spared.
+     *
+     * @param hasTransactions whether the partition has ever had one
      */
-    boolean mayHaveForgotten(long producerId, long sinceOffset) {
+    boolean mayHaveForgotten(long producerId, long sinceOffset, boolean hasTransactions) {
         return producerId != 0
                 && find(producerId) == null
-                && (hasForgottenSince(producers, sinceOffset) || hasForgottenSince(keys, sinceOffset));
+                && (hasForgottenSince(producers, sinceOffset, hasTransactions ? maxSpared() : 0)
+                        || hasForgottenSince(keys, sinceOffset, 0));
     }
 
-    private boolean hasForgottenSince(Map<Long, Producer> table, long sinceOffset) {
-        if (table.size() < maxProducers) {
-            return false;
-        }
-        Producer leastRecent = table.values().iterator().next();
-        return sinceOffset < leastRecent.endOffset();
+    private boolean hasForgottenSince(Map<Long, Producer> table, long sinceOffset, int spared) {
+        return table.size() == maxProducers
+                && sinceOffset
+                        < table.values().stream()
+                                .skip(spared)
+                                .findFirst()
+                                .orElseThrow()
+                                .endOffset();
+    }
+
+    private int maxSpared() {
+        return Math.max(1, maxProducers / SPARED_PART);
     }
 
     /** Checks a batch whose epoch differs from its producer's known epoch. */
@@ -317,13 +330,18 @@ public final class ProducerTable {
 
     /** Notes a batch that is in the log. */
     public void append(BatchHeader header, long baseOffset) {
+        append(header, baseOffset, producerId -> false);
+    }
+
+    /** @param isInTransaction tells the producers that must not be forgotten, because a retry would double a part of a commit */
+    void append(BatchHeader header, long baseOffset, LongPredicate isInTransaction) {
         if (header.producerId() == 0) {
             return;
         }
         boolean isKey = isKey(header);
         Producer producer = latest;
         if (producer == null || producer.id != header.producerId() || producer.views != views) {
-            producer = makeLatest(header, isKey);
+            producer = makeLatest(header, isKey, isInTransaction);
         }
         if (producer.epoch != header.producerEpoch()) {
             producer.epoch = header.producerEpoch();
@@ -334,14 +352,17 @@ public final class ProducerTable {
     }
 
     /** Moves the batch's producer to the end of the table, in a form that no view shares. */
-    private Producer makeLatest(BatchHeader header, boolean isKey) {
+    private Producer makeLatest(BatchHeader header, boolean isKey, LongPredicate isInTransaction) {
         Producer known = find(header.producerId());
         Map<Long, Producer> table = (known == null ? isKey : known.isKey) ? keys : producers;
         Producer producer = table.remove(header.producerId());
         if (producer == null) {
             if (table.size() == maxProducers) {
                 Iterator<Producer> leastRecent = table.values().iterator();
-                leastRecent.next();
+                int spared = 0;
+                while (isInTransaction.test(leastRecent.next().id) && !isKey && spared < maxSpared()) {
+                    spared++;
+                }
                 leastRecent.remove();
             }
             producer = new Producer(header.producerId(), isKey, views, header.producerEpoch());

@@ -117,15 +117,15 @@ class ProducerTableTest {
     void mayHaveForgotten() {
         ProducerTable table = new ProducerTable(2, 64);
         table.append(batch(1, 0, 0, 1), 10);
-        assertFalse(table.mayHaveForgotten(9, 0), "not full");
+        assertFalse(table.mayHaveForgotten(9, 0, false), "not full");
         table.append(batch(2, 0, 0, 5), 20);
         table.append(batch(3, 0, 0, 1), 30);
 
-        assertTrue(table.mayHaveForgotten(1, 10), "forgotten");
-        assertTrue(table.mayHaveForgotten(9, 24), "an unknown producer looks like a forgotten one");
-        assertFalse(table.mayHaveForgotten(9, 25), "it would be newer than producer 2, which is remembered");
-        assertFalse(table.mayHaveForgotten(2, 0), "producer 2 is remembered");
-        assertFalse(table.mayHaveForgotten(0, 0), "id 0 is not an idempotent producer");
+        assertTrue(table.mayHaveForgotten(1, 10, false), "forgotten");
+        assertTrue(table.mayHaveForgotten(9, 24, false), "an unknown producer looks like a forgotten one");
+        assertFalse(table.mayHaveForgotten(9, 25, false), "it would be newer than producer 2, which is remembered");
+        assertFalse(table.mayHaveForgotten(2, 0, false), "producer 2 is remembered");
+        assertFalse(table.mayHaveForgotten(0, 0, false), "id 0 is not an idempotent producer");
     }
 
     @Test
