@@ -31,6 +31,9 @@ enum Harness {
     /** Hundreds of groups that elect leaders at once, on slow disks. */
     STORM(SeedRun.Storm.class, Invariant.values()),
 
+    /** More producers than a partition can remember. */
+    CROWD(SeedRun.Crowd.class, Invariant.values()),
+
     /** Only Raft cores, with disks in memory. This runs hundreds of times as many schedules in the same time. */
     CORE(RandomScheduleRun.class, ProtocolProperty.values()),
     /** One log store, on a disk that loses power, rots, or misdirects writes between logs. */

@@ -5,6 +5,7 @@ import io.quorate.sim.PlotRun;
 import io.quorate.sim.fault.ElectionStorm;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.recovery.OperatorRun;
+import io.quorate.sim.recovery.ProducerCrowd;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
 import io.quorate.sim.scenario.Plot;
@@ -100,6 +101,14 @@ public final class SeedRun implements LongFunction<String> {
         @Override
         public String apply(long seed) {
             return outcomeOf(() -> ElectionStorm.run(seed, GROUPS));
+        }
+    }
+
+    /** Runs a {@link ProducerCrowd}. */
+    public static final class Crowd implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> ProducerCrowd.run(seed));
         }
     }
 
