@@ -14,7 +14,6 @@ import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import java.util.function.LongPredicate;
 
 /**
  * The state of a partition apart from its records: the next offset, the start of the log, the producers' sequences
@@ -28,7 +27,7 @@ public final class PartitionStateMachine implements StateMachine {
     private final BiConsumer<EntryId, PartitionCommand> onCommand;
     private final ProducerTable producers = new ProducerTable();
     private final TransactionTable transactions = new TransactionTable();
-    private final LongPredicate isInTransaction = producerId -> transactions.openOf(producerId) != null;
+
     private long nextOffset;
     private long lowWatermark;
     private long keepFromIndex;
@@ -136,7 +135,10 @@ public final class PartitionStateMachine implements StateMachine {
             lastGeneration = appliedTerm;
             // The batch was verified before it entered the log. On disk, the log's own checksum protects it.
             Payload batch = entry.payload();
-            producers.append(BatchHeader.read(batch.array(), batch.arrayOffset()), entry.baseOffset(), isInTransaction);
+            producers.append(
+                    BatchHeader.read(batch.array(), batch.arrayOffset()),
+                    entry.baseOffset(),
+                    id -> transactions.openOf(id) != null);
             nextOffset = entry.nextOffset();
         } else if (entry.type() == EntryType.COMMAND) {
             carryOut(PartitionCodec.decodeCommand(entry.payload()), entry);
