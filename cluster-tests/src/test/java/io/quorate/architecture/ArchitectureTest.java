@@ -427,6 +427,8 @@ class ArchitectureTest {
                         "GROUPS",
                         "io.quorate.node.api.GroupApi",
                         "io.quorate.node.cluster.coordinator..",
+                        // A restore cuts the coordinators' logs so that each offset has its input.
+                        "io.quorate.node.cluster.restore",
                         // These two explain a consumer group by the state of its coordinator's partition.
                         "io.quorate.node.cluster.diagnosis",
                         "io.quorate.node.cluster.inspection"),

@@ -15,6 +15,7 @@ import io.quorate.internal.v1.MetadataCommand;
 import io.quorate.internal.v1.NodeReport;
 import io.quorate.internal.v1.PeerFrame;
 import io.quorate.internal.v1.RecoveryPlan;
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.TransactionalId;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.DescribeClusterRequest;
@@ -58,6 +59,7 @@ class ReleasedProtocolTest {
             PeerFrame.getDescriptor().getFile(),
             MetadataCommand.getDescriptor().getFile(),
             RecoveryPlan.getDescriptor().getFile(),
+            StoredArchive.getDescriptor().getFile(),
             TransactionStatus.getDescriptor().getFile(),
             TransactionalId.getDescriptor().getFile(),
             KnownPeers.getDescriptor().getFile());

@@ -319,7 +319,11 @@ public final class OperatorRun {
                 faults.kill(node);
                 node.wipe();
             }
-            if (node.isUp() && node.sources().isEmpty()) {
+            if (record == null && !hasVote(node)) {
+                // A recovery goes on without a founder of which no survivor has heard. The node says that it must be
+                // added.
+                commands.add(node);
+            } else if (node.isUp() && node.sources().isEmpty()) {
                 commands.readmit(node);
             }
             faults.start(node);
@@ -327,6 +331,12 @@ public final class OperatorRun {
                 commands.drain(node, true);
             }
         }
+    }
+
+    private boolean hasVote(UncheckedNode node) {
+        return cluster.leaderOf(GroupName.METADATA.groupId()).stream()
+                .flatMap(leader -> leader.raft().membership().voters().stream())
+                .anyMatch(voter -> cluster.nodeOf(voter).id() == node.id());
     }
 
     /** An added node may have the directory of a removed one, or a copy from a backup that was made after it had joined. */
