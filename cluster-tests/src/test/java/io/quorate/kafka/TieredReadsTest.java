@@ -72,6 +72,7 @@ class TieredReadsTest {
     static Path archive;
 
     private static TestCluster cluster;
+    private static QuorateClient patient;
 
     /** Partition 0 of each topic is cold. In "orders", every second transaction of three records is aborted. */
     @BeforeAll
@@ -81,18 +82,19 @@ class TieredReadsTest {
                 .withSetting("archive.url", archive.toUri().toString())
                 .withSetting("archive.interval_ms", "200")
                 .withSetting("log.retention_check_interval_ms", "100"));
+        patient = QuorateClient.connect(cluster.clientConfig().withRequestTimeout(Await.HANG));
         TopicOptions tiered = TopicOptions.NONE
                 .withSetting("remote.storage.enable", "true")
                 .withSetting("local.retention.ms", "0")
                 .withSetting("segment.ms", "200");
         for (String topic : List.of("orders", "lost", "slow")) {
-            cluster.client().admin().createTopic(topic, 1, 0, tiered);
+            patient.admin().createTopic(topic, 1, 0, tiered);
         }
-        cluster.createTopic("hot", 1);
+        patient.admin().createTopic("hot", 1, 0);
         for (String topic : List.of("lost", "slow", "hot")) {
             append(cluster, topic, 0, List.of(batch(10, 1)));
         }
-        try (TransactionalProducer producer = cluster.client().transactionalProducer("writer")) {
+        try (TransactionalProducer producer = patient.transactionalProducer("writer")) {
             for (int round = 0; round < 2; round++) {
                 producer.transact(TieredReadsTest::sendThree);
                 assertThrows(
@@ -111,6 +113,7 @@ class TieredReadsTest {
 
     @AfterAll
     static void stop() {
+        patient.close();
         cluster.close();
     }
 
@@ -121,7 +124,7 @@ class TieredReadsTest {
     }
 
     private static long groupOf(String topic) {
-        return cluster.client().admin().describeTopic(topic).partitions().get(0).groupId();
+        return patient.admin().describeTopic(topic).partitions().get(0).groupId();
     }
 
     private static List<Path> packsOf(String topic) throws IOException {
@@ -169,7 +172,7 @@ class TieredReadsTest {
 
         ReadConsistency level = committed ? ReadConsistency.LEADER : ReadConsistency.READ_UNCOMMITTED;
         try (Reader reader =
-                cluster.client().reader("orders", 0, ReaderConfig.fromStart().withConsistency(level))) {
+                patient.reader("orders", 0, ReaderConfig.fromStart().withConsistency(level))) {
             assertEquals(expected, readAll(reader));
         }
 
