@@ -67,6 +67,9 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
         named(RestoredTopic::mayLackEnd)
                 .ifPresent(names -> warnings.add(
                         "these topics were deleted soon after that time, and may lack their last records: " + names));
+        named(RestoredTopic::isUnfinished)
+                .ifPresent(names -> warnings.add(
+                        "these topics were still being restored at that time, and will serve nothing: " + names));
         long partitions = sum(topic -> topic.state().partitions().size());
         if (partitions > MetadataLimits.MAX_REPLICAS_PER_NODE) {
             warnings.add("the first node holds all " + partitions + " partitions at first, and its default heap is for "

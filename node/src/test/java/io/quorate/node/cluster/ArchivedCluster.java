@@ -46,7 +46,7 @@ final class ArchivedCluster {
         other.cluster.pauseAll(cluster.nowMillis() + 1_000);
         other.cluster.clusterId = clusterId;
         for (VirtualNode node : other.cluster.all()) {
-            other.cluster.configure(node.id().value(), size, false);
+            other.cluster.configure(node.id().value(), size, size > 3);
             node.reseed(other.cluster.nowMillis());
         }
         return other;

@@ -17,6 +17,7 @@ import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicRestore;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
@@ -179,7 +180,7 @@ class ClusterRestoreTest {
     }
 
     @ParameterizedTest(name = "{0} to {1} nodes")
-    @CsvSource({"3, 3, 3", "3, 1, 1", "3, 2, 1", "1, 3, 1"})
+    @CsvSource({"3, 3, 3", "3, 1, 1", "3, 2, 1", "1, 3, 1", "1, 5, 1"})
     @DisplayName("has all archived records, and its other nodes join and get their replicas without a command")
     void nodes(int before, int after, int replicas) {
         found(before, TopicSettings.DEFAULT);
@@ -284,6 +285,43 @@ class ClusterRestoreTest {
 
         assertReplicasHave(written);
         assertTrue(base().packs().stream().noneMatch(Pack::isLocal));
+    }
+
+    @Test
+    @DisplayName("has a topic that was restored before the chosen time, and names one whose restore was under way")
+    void restoredTopic() {
+        found(1, TopicSettings.DEFAULT);
+        write(40);
+        TopicPartition copy = new TopicPartition("copy", 0);
+        TopicRestore.Request copying =
+                new TopicRestore.Request(TABLE.topic(), copy.topic(), 0, TopicSettings.Change.NONE, false);
+        awaitStage(copying, TopicRestore.Stage.COPYING);
+        Optional<RestoreRequest.Time> during = Optional.of(new RestoreRequest.Time(cluster.currentTimeMillis(), "1m"));
+        awaitStage(copying, TopicRestore.Stage.DONE);
+
+        restore(LATEST, 1);
+        cluster.leader(copy);
+        assertTrue(written.equals(TransactionalWriter.readCommitted(cluster, cluster.node(1), copy)));
+
+        destroy(1);
+        assertEquals(
+                List.of(copy.topic()),
+                plan(request(during, 1, "test")).topics().stream()
+                        .filter(RestoredTopic::isUnfinished)
+                        .map(topic -> topic.state().name())
+                        .toList());
+        run(request(during, 1, "test"));
+        archived.start();
+        cluster.delete(copy.topic()).value();
+        assertReplicasHave(written);
+    }
+
+    private void awaitStage(TopicRestore.Request request, TopicRestore.Stage stage) {
+        cluster.poll(stage.name(), () -> {
+            VirtualCluster.Answer<TopicRestore> answer = cluster.askMetadataLeader(
+                    "a restore", (leader, then) -> leader.api().restoreTopic(request, then));
+            return !answer.isRefused() && answer.value().stage() == stage;
+        });
     }
 
     @Test

@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * @param packBytes the packs that stay in the bucket at first
  * @param isPastRetention whether the source's {@code retention.ms} would delete some of the records at once
  * @param mayLackEnd see {@link GroupCut#isVouched}
+ * @param isUnfinished whether {@code topic restore} had not finished it. It serves nothing then
  */
 public record RestoredTopic(
         TopicState state,
@@ -32,7 +33,8 @@ public record RestoredTopic(
         long copiedBytes,
         long packBytes,
         boolean isPastRetention,
-        boolean mayLackEnd) {
+        boolean mayLackEnd,
+        boolean isUnfinished) {
 
     /** @param pastRetention the group ids for which {@link #isPastRetention(GroupCut, TopicSettings, long)} holds */
     static RestoredTopic of(
@@ -57,7 +59,8 @@ public record RestoredTopic(
                 cuts.stream().mapToLong(RestoredTopic::tailBytesOf).sum(),
                 cuts.stream().mapToLong(cut -> cut.manifest().base().bytes()).sum(),
                 isPast,
-                !cuts.stream().allMatch(GroupCut::isVouched));
+                !cuts.stream().allMatch(GroupCut::isVouched),
+                point.registry().restores().unfinished(topic.name()).isPresent());
     }
 
     private static long recordsOf(GroupCut cut) {
