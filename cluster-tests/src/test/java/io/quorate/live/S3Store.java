@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -60,9 +61,9 @@ public final class S3Store implements AutoCloseable {
         Files.writeString(
                 directory.resolve("credentials"),
                 "[default]\naws_access_key_id = " + KEY + "\naws_secret_access_key = " + SECRET + "\n");
-        Files.writeString(directory.resolve("users.json"), """
+        Files.writeString(directory.resolve("users.json"), String.format(Locale.ROOT, """
                 {"identities": [{"name": "test", "credentials": [{"accessKey": "%s", "secretKey": "%s"}],
-                  "actions": ["Admin", "Read", "Write", "List"]}]}""".formatted(KEY, SECRET));
+                  "actions": ["Admin", "Read", "Write", "List"]}]}""", KEY, SECRET));
         store.restart();
         return store;
     }
