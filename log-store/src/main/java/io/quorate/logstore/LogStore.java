@@ -408,7 +408,12 @@ public final class LogStore implements AutoCloseable {
      * that it covers. Otherwise the result is empty.
      */
     public Optional<Snapshot> snapshotUpTo(long offset) {
-        return snapshots.upTo(offset);
+        return snapshotUpTo(offset, Long.MAX_VALUE);
+    }
+
+    /** Like {@link #snapshotUpTo(long)}. Only the first snapshot may end after this index. */
+    public Optional<Snapshot> snapshotUpTo(long offset, long index) {
+        return snapshots.upTo(offset, index);
     }
 
     /**

@@ -77,14 +77,14 @@ final class StoreSnapshots {
         }
     }
 
-    Optional<Snapshot> upTo(long offset) {
+    Optional<Snapshot> upTo(long offset, long toIndex) {
         if (files.aliveIfMade().isEmpty()) {
             return Optional.empty();
         }
         Open now = files.alive();
         synchronized (lock) {
             try {
-                return now.snapshots().readUpTo(offset, now.segments().firstIndex() - 1);
+                return now.snapshots().readUpTo(offset, now.segments().firstIndex() - 1, toIndex);
             } catch (IOException e) {
                 throw StorageException.of(files.directory(), "cannot read the snapshots", e);
             }

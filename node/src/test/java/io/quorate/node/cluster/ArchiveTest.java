@@ -133,6 +133,34 @@ class ArchiveTest {
     }
 
     @Test
+    @DisplayName(
+            "gives a replica that needs a snapshot the trimmed records that are not archived, because it may lead next")
+    void snapshotInOutage() {
+        create(TopicSettings.DEFAULT);
+        VirtualNode leader = topic.files.leader();
+        VirtualNode away = cluster.all().stream()
+                .filter(node -> node != leader)
+                .findFirst()
+                .orElseThrow();
+        away.kill();
+        write(100);
+        cluster.trim(TABLE, 70).value();
+        cluster.poll("the trim", () -> firstOffsetOn(leader) > 0);
+        archived.awaitReceipt();
+        bucket.trouble = ArchiveTrouble.Kind.ABSENT;
+        write(100);
+        cluster.trim(TABLE, 190).value();
+
+        away.start();
+        cluster.awaitReady();
+        cluster.poll(
+                "the snapshot",
+                () -> away.sources().replicas().archived(topic.files.groupId).isPresent() && firstOffsetOn(away) > 0);
+
+        assertTrue(firstOffsetOn(away) <= 100, () -> "it begins at offset " + firstOffsetOn(away));
+    }
+
+    @Test
     @DisplayName("writes no receipt while a partition has no leader, and goes on archiving the others")
     void leaderless() {
         create(TopicSettings.DEFAULT);

@@ -237,11 +237,14 @@ public final class SnapshotFiles {
      * caller does not know that.
      *
      * @param fromIndex the lowest acceptable last index; 0 if the log was never trimmed
+     * @param toIndex only the first snapshot may end later
      */
-    public Optional<Snapshot> readUpTo(long offset, long fromIndex) throws IOException {
+    public Optional<Snapshot> readUpTo(long offset, long fromIndex, long toIndex) throws IOException {
         long found = 0;
         // Start with the oldest, because the requested offset is near the start of the log.
-        for (Long index = good.ceiling(fromIndex); index != null; index = good.higher(index)) {
+        for (Long index = good.ceiling(fromIndex);
+                index != null && (found == 0 || index <= toIndex);
+                index = good.higher(index)) {
             Optional<End> next = endAt(index);
             if (next.isPresent() && next.get().nextOffset() > offset) {
                 found = found == 0

@@ -57,10 +57,11 @@ final class RepairSource {
         }
         reading = true;
         long keepFromOffset = replica.keepFromOffset();
+        long dispensableIndex = replica.upkeep().lastDispensableIndex();
         replica.access()
                 .offload(
                         readExecutor,
-                        log -> log.snapshotUpTo(keepFromOffset),
+                        log -> log.snapshotUpTo(keepFromOffset, dispensableIndex),
                         found -> {
                             reading = false;
                             found.filter(snapshot -> replica.isRunning())

@@ -74,10 +74,12 @@ final class LogFeed {
             return;
         }
         long keepFromOffset = replica.keepFromOffset();
+        long dispensableIndex = replica.upkeep().lastDispensableIndex();
         replica.access()
                 .offload(
                         readExecutor,
-                        log -> log.snapshotUpTo(keepFromOffset).map(GroupLog::toGroup),
+                        log -> log.snapshotUpTo(keepFromOffset, dispensableIndex)
+                                .map(GroupLog::toGroup),
                         found -> onRead(load, found),
                         fault -> {
                             snapshotBudget.read(0);

@@ -149,18 +149,23 @@ public final class SegmentUpkeep {
         archivedIndex = Math.max(archivedIndex, index);
     }
 
-    /** Any member may be the next leader, so each keeps the entries that are not archived, until its disk is low. */
-    private long keepingUnarchived(long keepFromIndex) {
+    /** Any member may be the next leader, so each gets and keeps the entries after this index, until a disk is low. */
+    public long lastDispensableIndex() {
         ReplicaContext context = replica.context();
-        if (context.archive().isEmpty()
-                || !context.features().isOn(Feature.ARCHIVE)
-                || context.disk().space().level() != SpaceLevel.PLENTY) {
+        boolean keeps = context.archive().isPresent()
+                && context.features().isOn(Feature.ARCHIVE)
+                && context.disk().space().level() == SpaceLevel.PLENTY;
+        return keeps ? archivedIndex : Long.MAX_VALUE;
+    }
+
+    private long keepingUnarchived(long keepFromIndex) {
+        if (lastDispensableIndex() == Long.MAX_VALUE) {
             return keepFromIndex;
         }
         long lastIndex = firstKeptByTrim() - 1;
         if (archivedIndex < lastIndex && lastIndex < keepFromIndex && !isAskingArchive) {
             isAskingArchive = true;
-            context.archive().get().archived().find(replica.name(), lastIndex, index -> {
+            replica.context().archive().orElseThrow().archived().find(replica.name(), lastIndex, index -> {
                 isAskingArchive = false;
                 onArchived(index);
             });
