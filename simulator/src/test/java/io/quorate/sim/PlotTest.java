@@ -69,7 +69,9 @@ class PlotTest {
             Map.entry(Plot.WRONG_CLOCKS, EnumSet.of(RareState.LED_WITH_WRONG_CLOCK, RareState.FOUND_BY_TRUE_TIME)),
             Map.entry(Plot.DEPOSED_COORDINATOR, EnumSet.of(RareState.PARTITION_LED_BESIDE_DEPOSED_COORDINATOR)),
             Map.entry(Plot.LAGGING_COORDINATOR, EnumSet.of(RareState.TRANSACTION_OPEN_BEYOND_REGISTRY)),
-            Map.entry(Plot.LATE_OFFSETS, EnumSet.of(RareState.OFFSETS_ARRIVED_AFTER_ELECTION)));
+            Map.entry(Plot.LATE_OFFSETS, EnumSet.of(RareState.OFFSETS_ARRIVED_AFTER_ELECTION)),
+            Map.entry(Plot.DEPOSED_ARCHIVER, EnumSet.of(RareState.MANIFEST_OF_DEPOSED_LEADER)),
+            Map.entry(Plot.GAP_IN_ARCHIVE, EnumSet.of(RareState.TIME_IN_GAP_REFUSED)));
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")

@@ -72,6 +72,15 @@ final class AppliedEntries {
         return EntryId.NONE;
     }
 
+    /** When the present life first applied an entry of this term or a later one; {@link Long#MAX_VALUE} if it has not. */
+    long firstMillisFrom(long term) {
+        return recent.stream()
+                .filter(each -> each.entry().term() >= term)
+                .mapToLong(Applied::millis)
+                .findFirst()
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** The log that ends with this entry. */
     TrueLog upTo(EntryId last) {
         List<LogEntry> log = new ArrayList<>();

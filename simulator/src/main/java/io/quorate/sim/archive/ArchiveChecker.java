@@ -61,6 +61,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     private final BooleanSupplier areClocksRight;
     private final SimulatedBucket bucket;
     private final RestoreChecker restores;
+    private final ManifestChecker manifests = new ManifestChecker();
 
     /** By group id. */
     private final Map<Long, AppliedEntries> groups = new TreeMap<>();
@@ -133,9 +134,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         untilMillis = 0;
     }
 
-    /** From now on, entries may be gone before they are archived. */
-    public void expectGaps() {
-        mayHaveGaps = true;
+    /** Whether a disk was low, so that entries may have been deleted before they were archived. */
+    public boolean mayHaveGaps() {
+        return mayHaveGaps;
     }
 
     // ---- the nodes
@@ -169,16 +170,35 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     }
 
     @Override
-    public void onAsked(int node, String key) {
+    public void onAsked(int node, String key, boolean isWrite) {
+        BucketShelf shelf = shelfOf(key);
+        if (!isWrite && !manifests.mayDelete(shelf, node) && folder != 0 && isOfLiveGroup(shelf, lastReceipt())) {
+            fail(Violation.of(
+                    Invariant.MANIFESTS_FORM_ONE_LINE, "n%d deletes %s, but has written no manifest there", node, key));
+        }
         if (closed.contains(key.substring(0, key.indexOf('/') + 1))) {
-            judge.accept(() -> {
-                throw Violation.of(Invariant.LIFE_KEEPS_TO_ITS_FOLDER, "n%d writes or deletes %s", node, key);
-            });
+            fail(Violation.of(Invariant.LIFE_KEEPS_TO_ITS_FOLDER, "n%d writes or deletes %s", node, key));
         }
     }
 
+    private void fail(Violation violation) {
+        judge.accept(() -> {
+            throw violation;
+        });
+    }
+
+    private ArchiveReceipt lastReceipt() {
+        return Folder.read(bucket.direct(), folder).orElseThrow().last();
+    }
+
+    private boolean isOfLiveGroup(BucketShelf shelf, ArchiveReceipt last) {
+        return shelf.folder() == folder
+                && last.getEndsList().stream()
+                        .anyMatch(end -> Long.toString(end.getGroupId()).equals(shelf.group()));
+    }
+
     @Override
-    public void onPut(String key, boolean isAnswered) {
+    public void onPut(int node, String key, boolean isAnswered) {
         BucketShelf shelf = shelfOf(key);
         String name = key.substring(key.lastIndexOf('/') + 1);
         if (closed.contains(BucketShelf.nameOf(shelf.folder()))) {
@@ -192,8 +212,13 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 onChanged(key);
             });
         } else if (name.endsWith(Manifest.SUFFIX)) {
-            long term =
-                    appliedIn(Long.parseLong(shelf.group())).last(any -> true).term();
+            AppliedEntries applied = appliedIn(Long.parseLong(shelf.group()));
+            long nowMillis = now();
+            judge.accept(() -> manifests.onPut(shelf, name, applied, nowMillis));
+            if (isAnswered) {
+                manifests.onAnswered(shelf, node);
+            }
+            long term = applied.last(any -> true).term();
             if (StepName.ofFile(name).orElseThrow().generation() < term) {
                 sightings.met(RareState.MANIFEST_OF_DEPOSED_LEADER);
             } else if (isAnswered) {
@@ -233,9 +258,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         }
         folders.stream()
                 .map(this::shelfOf)
-                .filter(shelf -> shelf.folder() == folder && !shelf.group().equals(BucketShelf.RECEIPTS))
-                .filter(shelf -> life.last().getEndsList().stream()
-                        .anyMatch(end -> Long.toString(end.getGroupId()).equals(shelf.group())))
+                .filter(shelf -> isOfLiveGroup(shelf, life.last()))
                 .forEach(this::checkNewestManifest);
         check(life, drawTime(life));
     }
@@ -254,6 +277,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     /** Checks packs of a base that a replica holds. */
     public void checkPacks(long groupId, List<Pack> packs, String owner) {
         checkPacks(new BucketShelf(bucket.direct(), folder, groupId), packs, owner);
+        if (!packs.stream().allMatch(Pack::isLocal)) {
+            sightings.met(RareState.PACKS_ONLY_IN_BUCKET);
+        }
     }
 
     private void checkObject(String key, String owner) {
@@ -309,11 +335,28 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 checkPacks(cut.log().shelf(), cut.manifest().base().packs(), "a restore");
             }
         }
+        if (areClocksRight.getAsBoolean()) {
+            checkTransactions(point, logs);
+        }
         require(
                 logs.size() == 1 + point.registry().allPartitions().size(),
                 Invariant.RESTORE_HAS_ALL_BEFORE_ITS_TIME,
                 "a restore has only the groups %s",
                 logs.keySet());
+    }
+
+    /** A break or an accepted loss may have torn transactions, and a deleted topic may lack its last interval. */
+    private void checkTransactions(RestorePoint point, Map<GroupName, TrueLog> all) {
+        Map<GroupName, TrueLog> cuts = new LinkedHashMap<>(all);
+        cuts.keySet().removeIf(group -> !point.cut(group.groupId()).isVouched());
+        Map<GroupName, TrueLog> logs = new LinkedHashMap<>();
+        for (GroupName group : cuts.keySet()) {
+            AppliedEntries applied = appliedIn(group.groupId());
+            logs.put(group, applied.upTo(applied.last(any -> true)));
+        }
+        if (logs.values().stream().noneMatch(TrueLog::hasBreak)) {
+            new WholeTransactions(cuts, logs, sightings).check();
+        }
     }
 
     private void checkTime(GroupName name, TrueLog log, AppliedEntries applied, long atMillis) {
@@ -344,9 +387,14 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
     // ---- after the faults
 
+    public ArchiveManifest newestManifest(long groupId) {
+        return ArchivedLog.list(new BucketShelf(bucket.direct(), folder, groupId))
+                .newestManifest();
+    }
+
     /** The keys of the objects that must go once they have expired: those that a manifest has replaced, and deleted groups. */
     public List<String> findObsolete() {
-        ArchiveReceipt last = Folder.read(bucket.direct(), folder).orElseThrow().last();
+        ArchiveReceipt last = lastReceipt();
         Set<String> kept = new TreeSet<>(List.of(BucketShelf.RECEIPTS));
         last.getEndsList().forEach(end -> kept.add(Long.toString(end.getGroupId())));
         List<String> obsolete = new ArrayList<>();

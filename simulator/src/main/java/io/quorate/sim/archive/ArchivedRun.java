@@ -6,12 +6,16 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.machine.SimulatedNode;
+import io.quorate.sim.scenario.Plot;
+import io.quorate.sim.scenario.Scenario;
 import io.quorate.sim.time.NodeClock;
 import io.quorate.sim.time.Timeline;
 import io.quorate.sim.workload.Clients;
+import io.quorate.sim.workload.SimulatedPartition;
 import io.quorate.sim.workload.Workload;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Gives the nodes of a run an archive. After the faults, three things must follow each other:
@@ -31,16 +35,24 @@ public final class ArchivedRun implements Workload.Addition {
     private final Clients clients;
     private final ArchiveChecker checker;
     private final Outages outages;
+    private final Optional<TieringSwitch> tiering;
     private final boolean endsWithoutBucket;
     private final boolean awaitsDeletions;
 
     /** The number of receipts when the writers had finished; -1 before. */
     private int receiptsBefore = -1;
 
+    private boolean areFaultsOver;
     private long finishedMillis;
     private Optional<List<String>> obsolete = Optional.empty();
 
-    public ArchivedRun(List<SimulatedNode> nodes, Workload workload, Clients clients, Timeline timeline, Prng prng) {
+    public ArchivedRun(
+            Scenario scenario,
+            List<SimulatedNode> nodes,
+            Workload workload,
+            Clients clients,
+            Timeline timeline,
+            Prng prng) {
         this.nodes = nodes;
         this.workload = workload;
         this.clients = clients;
@@ -52,7 +64,13 @@ public final class ArchivedRun implements Workload.Addition {
                 clients.verdict()::judge,
                 () -> areRight(nodes));
         outages = new Outages(checker.bucket(), clients.time(), nodes.size(), prng.split());
-        endsWithoutBucket = prng.nextInt(4) == 0;
+        // That plot looks for its record in the log.
+        tiering = prng.nextInt(2) == 0 && scenario.plot() != Plot.SHARED_DAMAGE
+                ? Optional.of(new TieringSwitch(
+                        workload.topics().get(0), scenario.hasCompaction(), clients, prng.split(), () -> areFaultsOver))
+                : Optional.empty();
+        // Some transactional writers read their input first.
+        endsWithoutBucket = prng.nextInt(4) == 0 && !(tiering.isPresent() && scenario.hasTransactions());
         awaitsDeletions = prng.nextInt(2) == 0;
         nodes.forEach(node -> node.archiveInto(checker.bucket()));
     }
@@ -73,11 +91,22 @@ public final class ArchivedRun implements Workload.Addition {
     @Override
     public void start() {
         checkHeldBases();
-        clients.after(LOOK_MILLIS, "look-at-bases", this::start);
+    }
+
+    @Override
+    public void onPartition(SimulatedPartition partition) {
+        if (tiering.isPresent()
+                && partition.name().topic().equals(workload.topics().get(0))) {
+            clients.checker().oracle(partition.groupId()).bases().expectTiering();
+            if (partition.name().partition() == 0) {
+                tiering.get().start();
+            }
+        }
     }
 
     /** The base of each voter can still become that of its group. */
     private void checkHeldBases() {
+        clients.after(LOOK_MILLIS, "look-at-bases", this::checkHeldBases);
         for (GroupOracle group : clients.checker().oracles()) {
             for (NodeId member : clients.checker().replicas(group.groupId())) {
                 checker.checkPacks(
@@ -90,6 +119,7 @@ public final class ArchivedRun implements Workload.Addition {
 
     @Override
     public void finish() {
+        areFaultsOver = true;
         outages.stop();
         if (endsWithoutBucket) {
             checker.bucket().beginOutage(SimulatedBucket.ALL);
@@ -119,10 +149,26 @@ public final class ArchivedRun implements Workload.Addition {
         if (obsolete.isEmpty()) {
             obsolete = Optional.of(awaitsDeletions && areRight(nodes) ? checker.findObsolete() : List.of());
         }
-        return obsolete.get().stream()
-                .filter(checker.bucket().objects()::containsKey)
+        return Stream.concat(
+                        obsolete.get().stream()
+                                .filter(checker.bucket().objects()::containsKey)
+                                .map(key -> "the bucket keeps " + key),
+                        clients.checker().oracles().stream().flatMap(group -> whyNotErased(group).stream()))
                 .limit(1)
-                .map(key -> "the bucket keeps " + key)
                 .toList();
+    }
+
+    /** Replaced values become obsolete once a manifest has both the sweep and a snapshot behind it. */
+    private Optional<String> whyNotErased(GroupOracle group) {
+        long swept = clients.checker().replicas(group.groupId()).stream()
+                .mapToLong(member -> group.bases().heldBy(member).sweptOffset())
+                .min()
+                .orElse(0);
+        return Optional.of(group.groupId())
+                .filter(groupId -> swept > group.lowWatermark())
+                .map(checker::newestManifest)
+                .filter(archived -> Math.min(archived.base().sweptOffset(), archived.snapshotOffset()) < swept)
+                .map(archived -> "group " + group.groupId() + " is swept up to offset " + swept
+                        + ", but the archive has " + archived.name());
     }
 }

@@ -7,7 +7,7 @@
  * <ol>
  *   <li>{@code AppliedEntries} and {@code TrueLog}: the truth
  *   <li>{@code ArchiveChecker}: when the bucket is checked
- *   <li>{@code RestoreChecker}: what a restore must get
+ *   <li>{@code ManifestChecker}, {@code RestoreChecker} and {@code WholeTransactions}: the rules
  *   <li>{@code ArchivedRun}: the faults of the bucket, and the end of a run
  * </ol>
  */

@@ -4,6 +4,7 @@ package io.quorate.sim.check;
 import static io.quorate.sim.invariant.Violation.require;
 
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
@@ -33,6 +34,7 @@ public final class BaseChecker {
     /** By swept offset: the voters when the first base reached it. */
     private final NavigableMap<Long, List<NodeId>> votersAtSweep = new TreeMap<>();
 
+    private boolean mayBeTiered;
     private long highestHorizon;
     private long confirmedOffset;
 
@@ -44,6 +46,15 @@ public final class BaseChecker {
 
     BaseChecker(GroupOracle oracle) {
         this.oracle = oracle;
+    }
+
+    /** Lets the floor rise by packs that drop nothing. */
+    public void expectTiering() {
+        mayBeTiered = true;
+    }
+
+    boolean mayBeTiered() {
+        return mayBeTiered;
     }
 
     /** From now on, the topic may be compacted. */
@@ -98,7 +109,7 @@ public final class BaseChecker {
             checkLastEntry(member, manifest);
         }
         require(
-                base.floor() <= (recordsAreTooYoung.getAsBoolean() ? 0 : compactableBelow),
+                compactedOffset(manifest) <= (recordsAreTooYoung.getAsBoolean() ? 0 : compactableBelow),
                 Invariant.COMPACTS_ONLY_AS_SET,
                 "%s of group %d takes %s, but the records are too young, or came after compaction was switched off at offset %d",
                 member,
@@ -119,6 +130,15 @@ public final class BaseChecker {
                 oracle.groupId(),
                 base);
         highestHorizon = Math.max(highestHorizon, base.horizon());
+    }
+
+    private long compactedOffset(Manifest base) {
+        return mayBeTiered
+                ? base.packs().stream()
+                        .filter(pack -> !pack.isVerbatim())
+                        .mapToLong(Pack::nextOffset)
+                        .reduce(0, Math::max)
+                : base.floor();
     }
 
     private void checkLastEntry(NodeId member, Manifest base) {

@@ -45,7 +45,7 @@ public final class ReadChecker {
                 oracle.nextOffset());
         // A replica that takes the start of its log for the low-water mark would hide its base.
         require(
-                oracle.table().isEmpty() || lowWatermark <= oracle.lowWatermark(),
+                (oracle.table().isEmpty() && !oracle.bases().mayBeTiered()) || lowWatermark <= oracle.lowWatermark(),
                 Invariant.KEPT_IS_EVERYWHERE,
                 "%s of group %d is told of a low-water mark of %d, but only the offsets below %d are trimmed",
                 reader,

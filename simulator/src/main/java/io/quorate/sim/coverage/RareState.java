@@ -254,6 +254,8 @@ public enum RareState {
     RESTORED_FROM_SWEPT_BASE(600),
     OLDEST_TIME_RESTORED_AFTER_DELETION,
     TIME_IN_GAP_REFUSED(10_000),
+    RESTORED_BETWEEN_DECISION_AND_END(3_000),
+    PACKS_ONLY_IN_BUCKET,
 
     // From here on, only the runs with an operator reach the states.
     OPERATOR_WAS_REFUSED(60),
@@ -286,7 +288,9 @@ public enum RareState {
     READER_TOLD_OF_BREAK(60),
     COMPACTED_TOPIC_CHECKED(120),
     /** A cluster on clones of all disks has run, and has changed nothing in the bucket. */
-    TWIN_STAYED_OUT(120),
+    TWIN_STAYED_OUT(200),
+    RESTORED_FROM_ARCHIVE(120),
+    TOPIC_RESTORED(200),
     TRANSACTION_FOUND_WHOLE(60),
     STAGED_OFFSET_FETCHED(60),
     COMMIT_KEPT_THROUGH_BREAK(60),

@@ -3,6 +3,7 @@ package io.quorate.sim.fault;
 
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.coverage.Sightings;
+import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.machine.SimulatedNetwork;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.Fault;
@@ -103,6 +104,11 @@ public final class FaultActor {
             case NARROW -> whenUp(fault, node -> narrow(node, fault));
             case ECHO ->
                 whenUp(fault, node -> network.echo(node.id().value(), fault.longOf("group"), fault.intOf("for")));
+            case NO_BUCKET ->
+                nodes.get(0).bucket().ifPresent(bucket -> {
+                    bucket.beginOutage(SimulatedBucket.ALL);
+                    time.schedule(1_000_000L * fault.longOf("for"), "fault-bucket-returns", bucket::endOutages);
+                });
             case SLOW_DISKS -> slowDisks(fault);
             case HANG -> hang(fault);
             case FILL -> fill(fault);

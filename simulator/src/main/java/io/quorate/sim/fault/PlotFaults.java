@@ -80,6 +80,8 @@ public final class PlotFaults {
             case DEPOSED_COORDINATOR -> new CoordinatorFaults(context, nodes, clients).depose();
             case LAGGING_COORDINATOR -> new CoordinatorFaults(context, nodes, clients).holdRegistryBack();
             case LATE_OFFSETS -> new CoordinatorFaults(context, nodes, clients).moveGroups();
+            case DEPOSED_ARCHIVER -> new ArchiveFaults(context, nodes).depose();
+            case GAP_IN_ARCHIVE -> new ArchiveFaults(context, nodes).leaveGap();
             case SHARED_DAMAGE -> new DamageFaults(context).start();
             case GROWN_CLUSTER -> new FounderFaults(context, grown).start();
             case STRANDED_LEADER -> after(FIRST_MILLIS, () -> strand(injector));

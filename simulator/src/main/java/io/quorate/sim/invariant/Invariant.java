@@ -152,8 +152,14 @@ public enum Invariant {
     ARCHIVE_HAS_THE_HISTORY,
     /** A restore has all that was acknowledged before its time. */
     RESTORE_HAS_ALL_BEFORE_ITS_TIME,
+    /** The cuts of a restore have all of a commit, or leave its transaction undecided everywhere. */
+    RESTORED_TRANSACTION_IS_WHOLE,
+    /** A restore that commits an offset in a transaction has the records before it. */
+    RESTORED_OFFSET_HAS_ITS_INPUT,
     /** The bucket has the packs of each voter's base, and the objects of the manifest that the next leader continues. */
     BASE_HAS_ITS_OBJECTS,
+    /** A leader continues the highest manifest, uses its own only while it leads, and deletes only after it has written one. */
+    MANIFESTS_FORM_ONE_LINE,
     /** No node writes or deletes in the folder of another life, and a twin does so nowhere. */
     LIFE_KEEPS_TO_ITS_FOLDER,
     /** No node accepts a batch of a user, or delivers records to it, if the user never had the right. */

@@ -48,16 +48,19 @@ public final class SimulatedBucket {
     private static final int LONG_MILLIS_MAX = 2_500;
     private static final int LATE_MILLIS_MAX = 7_000;
 
+    /** The longest delay and the longest pause of a process, and the second for which a node refuses an object. */
+    private static final int TROUBLE_MILLIS = 7_000;
+
     /** Sees all that the nodes do with the bucket, and all that their replicas apply. */
     public interface Watcher {
         /** Returns the observer of a process that starts now. */
         ReplicaObserver newObserver();
 
         /** The node asks to write or to delete this object. */
-        void onAsked(int node, String key);
+        void onAsked(int node, String key, boolean isWrite);
 
         /** @param isAnswered false if the call has failed */
-        void onPut(String key, boolean isAnswered);
+        void onPut(int node, String key, boolean isAnswered);
 
         void onDeleted(String key);
     }
@@ -69,7 +72,7 @@ public final class SimulatedBucket {
     private final Timeline timeline;
     private final Watcher watcher;
     private final int intervalMillis;
-    private final int keepMillis;
+
     private final int latencyMicrosMax;
     private final int longPermille;
     private final int failedPermille;
@@ -77,6 +80,7 @@ public final class SimulatedBucket {
     /** By node: how each of its calls fails. */
     private final Map<Integer, ArchiveTrouble.Kind> outages = new TreeMap<>();
 
+    private int keepMillis;
     private boolean isCalm = true;
     private long lastFailureMillis = -1;
 
@@ -103,6 +107,11 @@ public final class SimulatedBucket {
 
     public int keepMillis() {
         return keepMillis;
+    }
+
+    /** Nothing expires in this run. Call it before the first node starts. */
+    public void keepAll() {
+        keepMillis = Integer.MAX_VALUE;
     }
 
     /** The bucket as checkers and the operator reach it: without faults, and unwatched. */
@@ -135,9 +144,9 @@ public final class SimulatedBucket {
         }
     }
 
-    /** Whether a call has failed since this virtual time. */
-    public boolean hasFailedSince(long millis) {
-        return lastFailureMillis >= Math.max(0, millis);
+    /** Whether a call has failed so recently that its node may only now learn of it, or still remember it. */
+    public boolean isInTrouble() {
+        return lastFailureMillis >= Math.max(0, time.nowMillis() - TROUBLE_MILLIS);
     }
 
     // ---- processes
@@ -207,7 +216,7 @@ public final class SimulatedBucket {
             Optional<BucketException> failure = drawFailure(keys.get(0), takesRoom);
             for (String key : keys) {
                 if (node != ALL) {
-                    watcher.onAsked(node, key);
+                    watcher.onAsked(node, key, takesRoom);
                 }
                 int fate = failure.isEmpty() ? 0 : prng.nextInt(3);
                 if (fate == 0) {
@@ -228,7 +237,7 @@ public final class SimulatedBucket {
             if (content != null) {
                 objects.put(key, content);
                 timeline.note(time.nowNanos(), node, (isAnswered ? "puts " : "puts unanswered ") + key);
-                watcher.onPut(key, isAnswered);
+                watcher.onPut(node, key, isAnswered);
             }
         }
 

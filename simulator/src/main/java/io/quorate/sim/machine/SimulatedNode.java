@@ -189,6 +189,10 @@ public final class SimulatedNode {
         bucket = Optional.of(shared);
     }
 
+    public Optional<SimulatedBucket> bucket() {
+        return bucket;
+    }
+
     /** Gives the node a zone, and the default pace of scrubbing. It must be in service. */
     public void placeIn(String zone, int replaceVoterAfterMillis) {
         settings = settings(

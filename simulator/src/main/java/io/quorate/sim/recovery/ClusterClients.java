@@ -131,6 +131,26 @@ final class ClusterClients {
                 users.clients().history().goBackTo(promises.records().getOrDefault(partition, new TreeMap<>())));
     }
 
+    /** The last break has torn no transaction, except in the topics that were deleted near it. */
+    void expectWholeTransactions() {
+        all.forEach((partition, users) -> {
+            if (!deleted.contains(partition.topic())) {
+                users.clients().history().onBreakKeptTransactions();
+            }
+        });
+    }
+
+    /** Those of the earlier promises that still hold. */
+    Promises stillKept(Promises earlier) {
+        Map<TopicPartition, SortedMap<Long, Payload>> records =
+                new TreeMap<>(promises().records());
+        records.forEach((partition, kept) -> kept.entrySet()
+                .retainAll(earlier.records()
+                        .getOrDefault(partition, new TreeMap<>())
+                        .entrySet()));
+        return withoutDeletedTopics(new Promises(records));
+    }
+
     /** From now on, the clients expect only what the plan has promised. */
     void believe(Plan plan) {
         Map<Long, Plan.Group> planned = new TreeMap<>();

@@ -10,6 +10,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.feature.Feature;
@@ -38,6 +39,7 @@ final class Commands {
     private final ClusterClients clients;
     private final Faults faults;
     private final boolean compacts;
+    private boolean tiers;
     private int topics;
 
     /** @param compacts whether two topics of three are compacted, once the cluster allows that */
@@ -46,6 +48,11 @@ final class Commands {
         this.cluster = cluster;
         this.clients = clients;
         this.faults = faults;
+    }
+
+    /** From now on, every other new topic is tiered, once the cluster allows that. */
+    void tierTopics() {
+        tiers = true;
     }
 
     void sendAny() {
@@ -144,7 +151,17 @@ final class Commands {
                         .filter(registry -> registry.featureLevel() >= Feature.COMPACTION.level())
                         .isPresent();
         String name = isCompacted ? KeyedRecords.topic(topics++) : "topic-" + topics++;
-        TopicSettings settings = isCompacted ? KeyedRecords.SETTINGS : TopicSettings.DEFAULT;
+        TopicSettings local = isCompacted ? KeyedRecords.SETTINGS : TopicSettings.DEFAULT;
+        boolean isTiered = tiers
+                && topics % 2 == 1
+                && cluster.registry()
+                        .filter(registry -> registry.featureLevel() >= Feature.ARCHIVE.level())
+                        .isPresent();
+        TopicSettings settings = isTiered
+                ? local.with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
+                        .with(TopicSetting.LOCAL_RETENTION_MS, 0L)
+                        .with(TopicSetting.SEGMENT_MS, 600L)
+                : local;
         this.<ClusterView.TopicView>send(
                 "create " + name + " with " + replicas,
                 RareState.OPERATOR_CHANGED_TOPICS,

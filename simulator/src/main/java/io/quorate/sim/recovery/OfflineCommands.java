@@ -8,6 +8,10 @@ import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.cluster.restore.ClusterRestore;
+import io.quorate.node.cluster.restore.RestorePoint;
+import io.quorate.node.cluster.restore.RestoreRequest;
+import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.machine.MachineDisk;
@@ -25,6 +29,7 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntConsumer;
+import java.util.function.LongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -178,6 +183,34 @@ final class OfflineCommands {
         } catch (RecoveryRefusedException refused) {
             cluster.note(0, "  refused: " + refused.getMessage());
         }
+    }
+
+    // ---- the archive
+
+    /**
+     * Destroys all disks, and restores the cluster from its archive.
+     *
+     * @param promisedBy gives the records that a restore to a time must have
+     */
+    void restoreFromArchive(Bucket bucket, RestoreRequest request, LongFunction<ClusterClients.Promises> promisedBy) {
+        cluster.note(0, "> " + request);
+        switchOff();
+        cluster.nodes.forEach(UncheckedNode::wipe);
+        onNewLife.run();
+        ClusterRestore restore = ClusterRestore.plan(
+                cluster.nodes.get(request.nodes().get(0) - 1).disk(),
+                DIRECTORY,
+                bucket,
+                request,
+                RestorePoint.Workers.ONE,
+                cluster.wallMillis());
+        restore.run(cluster.prng.nextLong(), cluster.wallMillis(), bytes -> {});
+        faults.resetLost(Set.of());
+        clients.goBackTo(promisedBy.apply(restore.order().getAtMs()));
+        clients.expectWholeTransactions();
+        cluster.sightings.met(RareState.RESTORED_FROM_ARCHIVE);
+        startInAnyOrder(
+                request.nodes().stream().map(id -> cluster.nodes.get(id - 1)).toList());
     }
 
     // ---- a lost journal

@@ -2,6 +2,8 @@
 package io.quorate.sim.recovery;
 
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.cluster.restore.RestoreRequest;
+import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.sim.archive.ArchiveChecker;
@@ -10,23 +12,44 @@ import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.machine.UncheckedNode;
 import io.quorate.sim.time.Timeline;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /** The archive of a run with an operator. */
 final class OperatorArchive {
     private static final int TWIN_MILLIS = 2_000;
 
     private final UncheckedCluster cluster;
+    private final ClusterClients clients;
     private final Faults faults;
     private final ArchiveChecker checker;
     private final Outages outages;
+    private final boolean tiers;
 
-    OperatorArchive(UncheckedCluster cluster, Faults faults, Timeline timeline) {
+    /** By time, in the present life. */
+    private final NavigableMap<Long, ClusterClients.Promises> promises = new TreeMap<>();
+
+    OperatorArchive(UncheckedCluster cluster, ClusterClients clients, Faults faults, Timeline timeline) {
         this.cluster = cluster;
+        this.clients = clients;
         this.faults = faults;
         this.checker = new ArchiveChecker(
                 cluster.time, cluster.prng.split(), cluster.sightings, timeline, this::judge, () -> true);
         this.outages = new Outages(checker.bucket(), cluster.time, cluster.nodes.size(), cluster.prng.split());
         cluster.nodes.forEach(node -> node.archiveInto(checker.bucket()));
+        tiers = cluster.oneIn(2);
+        if (tiers) {
+            // Old disks name old packs. They are of use only for as long as the archive keeps those.
+            checker.bucket().keepAll();
+        }
+    }
+
+    /** Whether some topics are tiered. Otherwise objects expire. */
+    boolean tiers() {
+        return tiers;
     }
 
     /** Throws in an event of its own, where no part of a node can catch it. */
@@ -50,7 +73,50 @@ final class OperatorArchive {
     /** Waits until all that is acknowledged by now is archived. */
     void awaitReceipt() {
         long now = cluster.wallMillis();
+        notePromises();
         cluster.await("a receipt", () -> checker.untilMillis() > now);
+    }
+
+    /** A restore to a later time must have the records that are promised by now. */
+    void notePromises() {
+        promises.put(cluster.wallMillis(), clients.promises());
+    }
+
+    /** Goes back to the last receipt, or to any time that is kept since the cluster was last whole. */
+    void restore(OfflineCommands offline, int founders, long wholeMillis) {
+        long from =
+                Math.max(wholeMillis, cluster.wallMillis() - checker.bucket().keepMillis() + 1);
+        Optional<RestoreRequest.Time> at = Optional.of(checker.untilMillis() - from)
+                .filter(span -> span > 0 && !checker.mayHaveGaps() && cluster.oneIn(2))
+                .map(span -> new RestoreRequest.Time(from + cluster.prng.nextInt(span.intValue()), "then"));
+        List<Integer> nodes = cluster.some(
+                founders, IntStream.rangeClosed(1, founders).boxed().toList());
+        offline.restoreFromArchive(
+                checker.bucket().direct(),
+                new RestoreRequest(Optional.empty(), at, nodes, Optional.empty(), false),
+                millis -> clients.stillKept(
+                        Objects.requireNonNull(promises.lowerEntry(millis)).getValue()));
+    }
+
+    /** Ends the run. The source is deleted before or after, and the new topic must outlive its objects. */
+    void restoreTopic(PartitionClients source) {
+        TopicRestoring restoring = new TopicRestoring(cluster, faults, source);
+        awaitReceipt();
+        // A short keep would end during the restore.
+        if (tiers && cluster.oneIn(2)) {
+            restoring.deleteSource();
+        }
+        checker.bucket().setCalm(!tiers);
+        restoring.restore(tiers ? 2 : 0);
+        checker.bucket().setCalm(true);
+        restoring.deleteSource();
+        String objects =
+                BucketShelf.nameOf(cluster.registry().orElseThrow().archive().getFolder())
+                        + source.partition().groupId() + "/";
+        cluster.await(
+                "the deletion of " + objects,
+                () -> tiers || checker.bucket().direct().list(objects, "").isEmpty());
+        restoring.check();
     }
 
     /** Ends the run: all nodes go back to clones of their disks, after their cluster has written a further receipt. */

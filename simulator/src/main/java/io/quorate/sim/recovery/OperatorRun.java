@@ -30,7 +30,8 @@ import java.util.stream.Stream;
  *   <li>Faults begin and end, and the operator sends commands and makes rolling backups. Clients work all the time.
  *   <li>The operator may restore a backup or recover the cluster, and may do so again before the cluster is whole.
  *   <li>The faults end, and the operator follows the manual. The cluster must become healthy, and is checked.
- *   <li>After the last of these rounds one node dies, and the cluster must go on.
+ *   <li>After the last of these rounds one node dies, and the cluster must go on. A cluster with an archive is restored from that
+ *       instead, or restores a topic, or gets a twin.
  * </ol>
  */
 public final class OperatorRun {
@@ -80,10 +81,11 @@ public final class OperatorRun {
         voters = new VoterChecker(cluster, faults);
         health = new HealthChecker(cluster, faults);
         commands = new Commands(cluster, clients, faults, compacts);
-        archive = archives ? Optional.of(new OperatorArchive(cluster, faults, timeline)) : Optional.empty();
+        archive = archives ? Optional.of(new OperatorArchive(cluster, clients, faults, timeline)) : Optional.empty();
         offline = new OfflineCommands(
                 cluster, clients, faults, voters, this::work, () -> archive.ifPresent(OperatorArchive::onNewLife));
         cluster.nodes.forEach(node -> node.observe(voters));
+        archive.filter(OperatorArchive::tiers).ifPresent(tiering -> commands.tierTopics());
     }
 
     /** Whether a soak runs this seed with the operator. It does so with one in three. */
@@ -152,11 +154,7 @@ public final class OperatorRun {
                 }
                 makeWhole();
             }
-            if (archive.isPresent() && cluster.oneIn(4)) {
-                archive.get().runTwin();
-            } else {
-                loseOneNode();
-            }
+            archive.ifPresentOrElse(this::useArchive, this::loseOneNode);
         } catch (RuntimeException bug) {
             throw new Violation(Invariant.NODE_STAYS_UP, "a start or a command failed with " + bug, bug);
         }
@@ -170,6 +168,26 @@ public final class OperatorRun {
                 clients.acknowledged(),
                 slowestConvergenceMillis,
                 cluster.sightings);
+    }
+
+    private void useArchive(OperatorArchive bucket) {
+        int use = cluster.prng.nextInt(4);
+        if (use == 0) {
+            bucket.runTwin();
+        } else if (use == 1 && !clients.present().isEmpty()) {
+            bucket.restoreTopic(cluster.any(clients.present()));
+        } else {
+            long wholeMillis = cluster.wallMillis();
+            bucket.beginFaults();
+            work(1_000);
+            bucket.notePromises();
+            faults.beginAny();
+            sendCommands();
+            work(1_000);
+            bucket.restore(offline, founders, wholeMillis);
+            work(1_000);
+            makeWhole();
+        }
     }
 
     /** Sometimes the last founder dies as soon as it is admitted, before the registry has recorded it. */

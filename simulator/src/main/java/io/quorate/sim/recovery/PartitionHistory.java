@@ -38,6 +38,10 @@ final class PartitionHistory {
     private final Map<Payload, Payload> afterCommit = new LinkedHashMap<>();
 
     private int life;
+
+    /** The life that began with a restore from the archive; -1 if none has. */
+    private int restoredLife = -1;
+
     private long trimmedBelow;
     private boolean isDamaged;
 
@@ -76,6 +80,15 @@ final class PartitionHistory {
     /** Counts the breaks. */
     int life() {
         return life;
+    }
+
+    void onBreakKeptTransactions() {
+        restoredLife = life;
+    }
+
+    /** Whether only a restore from the archive has come since that life. */
+    boolean isRestoredFrom(int earlierLife) {
+        return life == restoredLife && life == earlierLife + 1;
     }
 
     boolean isDamaged() {

@@ -25,6 +25,7 @@ import java.util.function.Supplier;
  *   <li>A record is read only if its writer has asked for the commit, and the same goes for a staged offset.
  *   <li>A transaction that began after the last break is whole, and has the outcome that its writer was told.
  *   <li>A committed record stays visible if its partition keeps a record from after the commit.
+ *   <li>A restore from the archive tears none.
  *   <li>Every transaction ends in every partition.
  * </ul>
  */
@@ -118,11 +119,15 @@ final class TransactionClients {
 
     private void check(WrittenTransaction transaction, Map<TopicPartition, Set<Payload>> visible) {
         Map<TopicPartition, Boolean> outcomes = new TreeMap<>();
+        Map<TopicPartition, Boolean> restored = new TreeMap<>();
         for (WrittenTransaction.Part part : transaction.parts) {
             PartitionHistory history = part.target.history();
             Set<Payload> records = visible.get(part.target.partition());
             if (records == null || history.isDamaged() || !readerOf(part.target).lasts(part.offset, part.batch)) {
                 continue;
+            }
+            if (part.isBeforeRestore()) {
+                restored.put(part.target.partition(), records.contains(part.batch));
             }
             if (!part.isNearBreak()) {
                 outcomes.put(part.target.partition(), records.contains(part.batch));
@@ -137,6 +142,12 @@ final class TransactionClients {
                         part.offset);
             }
         }
+        Violation.require(
+                !(restored.containsValue(true) && restored.containsValue(false)),
+                Invariant.RESTORED_TRANSACTION_IS_WHOLE,
+                "after a restore, the records of %s are visible so: %s",
+                transaction,
+                restored);
         if (outcomes.size() > 1) {
             cluster.sightings.met(RareState.TRANSACTION_FOUND_WHOLE);
         }

@@ -25,6 +25,10 @@ final class WrittenTransaction {
             this.life = target.history().life();
         }
 
+        boolean isBeforeRestore() {
+            return target.history().isRestoredFrom(life);
+        }
+
         /** Whether a break has come since the transaction began. */
         boolean isNearBreak() {
             return life != target.history().life();

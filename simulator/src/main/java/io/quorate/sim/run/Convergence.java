@@ -213,8 +213,9 @@ final class Convergence {
                         requireNonNull(settled.get(partition.groupId())).nextOffset();
                 long limit = time.nowNanos() + LIMIT_NANOS;
                 FinalRead read = readToTheEnd(partition, replica, committed, limit);
-                while ((read.isTrimmed() || read.foundDamage()) && time.nowNanos() < limit) {
-                    // Retry: retention may have trimmed the start of the read, or the read may have found rot.
+                while ((read.isTrimmed() || read.foundDamage() || read.lackedBucket()) && time.nowNanos() < limit) {
+                    // Retry: retention may have trimmed the start of the read, or the read may have found rot or no
+                    // bucket.
                     runner.runUntil(time.nowNanos() + STEP_NANOS);
                     read = readToTheEnd(partition, replica, committed, limit);
                 }
@@ -313,6 +314,10 @@ final class Convergence {
 
         private boolean foundDamage() {
             return refusal != null && refusal.reason() == Refusal.Reason.CORRUPT_REPLICA;
+        }
+
+        private boolean lackedBucket() {
+            return refusal != null && refusal.reason() == Refusal.Reason.ARCHIVE_UNAVAILABLE;
         }
 
         private boolean isTrimmed() {

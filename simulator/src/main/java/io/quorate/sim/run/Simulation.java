@@ -204,7 +204,7 @@ public final class Simulation {
                 : Optional.empty();
         users.ifPresent(workload::add);
         archive = scenario.hasArchive()
-                ? Optional.of(new ArchivedRun(nodes, workload, clients, timeline, archivePrng))
+                ? Optional.of(new ArchivedRun(scenario, nodes, workload, clients, timeline, archivePrng))
                 : Optional.empty();
         archive.ifPresent(workload::add);
         table = scenario.hasCompaction()
@@ -308,7 +308,7 @@ public final class Simulation {
         }
         users.ifPresent(cluster -> giveHeadStart(cluster::wantsHeadStart));
         faults.start(scenario.faults());
-        archive.ifPresent(ArchivedRun::beginFaults);
+        archive.filter(any -> !scenario.plot().needsArchive()).ifPresent(ArchivedRun::beginFaults);
         int endMillis = scenario.faultyMillis().orElse((int) time.nowMillis() + options.faultyMillis());
         runUntil(Math.max(time.nowNanos(), endMillis * 1_000_000L));
         workload.finish();

@@ -57,6 +57,8 @@ public record Fault(long atNanos, Kind kind, List<Long> arguments) {
          * its peers. Only one old message of each peer arrives again and again, so a leader believes that it still leads.
          */
         ECHO("node", "group", "for"),
+        /** Each call of the bucket fails, on all nodes. */
+        NO_BUCKET("for"),
         /** A disk does not answer. Node 0 means all disks, as on shared storage. */
         HANG("node", "for"),
         /** Each flush of every disk takes {@code by} ms longer. */

@@ -53,7 +53,11 @@ public enum Plot {
      * The coordinator of a group changes between the offsets of a classic transaction and its commit. The new one then
      * gets the offsets of an earlier transaction.
      */
-    LATE_OFFSETS(10);
+    LATE_OFFSETS(10),
+    /** A leader is deposed and does not learn of it. Then the bucket returns, and it has a backlog to archive. */
+    DEPOSED_ARCHIVER(10),
+    /** All disks are low while the bucket is away, so that trims delete entries which are not archived. */
+    GAP_IN_ARCHIVE(10);
 
     /** Plots need at least this many replicas, so that a majority survives the loss of one. */
     public static final int REPLICAS_MIN = 3;
@@ -83,6 +87,8 @@ public enum Plot {
             case CLOSED_CLUSTER -> (prng.nextInt(3) == 0 ? drawn.calm() : drawn).outlastingLeases();
             case DEPOSED_COORDINATOR, LATE_OFFSETS -> drawn.electingSoon(false);
             case LAGGING_COORDINATOR -> drawn.electingSoon(true);
+            case DEPOSED_ARCHIVER -> drawn.electingSoon(false).outlastingLeases();
+            case GAP_IN_ARCHIVE -> drawn.electingSoon(false).trimmingSoon();
             case WRONG_CLOCKS -> base.keepingForAnHour();
             case GROWN_CLUSTER -> base.trimmingSoon().growingFrom(prng.nextInt(3) > 0 ? 1 : 3);
         };
@@ -93,11 +99,16 @@ public enum Plot {
         return this == GROWN_CLUSTER
                 || this == CLOSED_CLUSTER
                 || needsTransactions()
+                || needsArchive()
                 || options.replicationFactor() >= REPLICAS_MIN;
     }
 
     boolean needsTransactions() {
         return this == DEPOSED_COORDINATOR || this == LAGGING_COORDINATOR || this == LATE_OFFSETS;
+    }
+
+    public boolean needsArchive() {
+        return this == DEPOSED_ARCHIVER || this == GAP_IN_ARCHIVE;
     }
 
     /** The other plots have clients or faults that rely on whole batches in the log. */

@@ -59,6 +59,7 @@ public record Scenario(
         reductions = reductions.isEmpty() ? EnumSet.noneOf(Reduction.class) : EnumSet.copyOf(reductions);
         faults = faults.map(List::copyOf);
         hasTransactions |= plot.needsTransactions();
+        hasArchive |= plot.needsArchive();
     }
 
     /** A scenario without a plot, consumer groups, compaction, transactions and archive. */

@@ -603,15 +603,15 @@ public record SimulationOptions(
      * trims, which would leave few records, and have right clocks.
      */
     public SimulationOptions compacting(Prng prng) {
-        return forSteps(pick(prng, 1, 3, 6, 6), prng);
+        return forSteps(pick(prng, 1, 3, 6, 6), oneIn(prng, 2), prng);
     }
 
-    /** Like {@link #compacting}. A receipt needs all groups, but none of its steps is lost with a leader. */
+    /** Like {@link #compacting}, with more faults and with all trims. */
     public SimulationOptions archiving(Prng prng) {
-        return forSteps(pick(prng, 1, 2, 3, 6), prng);
+        return forSteps(pick(prng, 1, 2, 3, 6), true, prng);
     }
 
-    private SimulationOptions forSteps(int milder, Prng prng) {
+    private SimulationOptions forSteps(int milder, boolean trims, Prng prng) {
         return new SimulationOptions(
                 nodes,
                 topics,
@@ -629,7 +629,7 @@ public record SimulationOptions(
                 network.milder(milder),
                 disk.milder(milder),
                 faults.milder(milder),
-                workload.writingSlowly().trimmingEvery(oneIn(prng, 2) ? workload.trimMillis() : 0),
+                workload.writingSlowly().trimmingEvery(trims ? workload.trimMillis() : 0),
                 blackout,
                 retentionMillis,
                 oneIn(prng, 8) ? clockErrorMillisMax : SMALL_CLOCK_ERROR_MILLIS);

@@ -212,6 +212,11 @@ public final class SimulatedReader {
                             (!consistency.isLinearizable() || refusal.reason() != Reason.BEYOND_TAIL)
                                     && (refusal.reason() != Reason.CORRUPT_REPLICA
                                             || port.node().disk().everRotted())
+                                    && (refusal.reason() != Reason.ARCHIVE_UNAVAILABLE
+                                            || port.node()
+                                                    .bucket()
+                                                    .orElseThrow()
+                                                    .isInTrouble())
                                     && refusal.reason() != Reason.INTERNAL
                                     && refusal.reason() != Reason.INVALID_ARGUMENT,
                             Invariant.ANSWER_PLAUSIBLE,

@@ -28,6 +28,14 @@ enum Harness {
     OPERATOR(SeedRun.WithOperator.class, Invariant.values()),
     /** Clusters with transactions and that operator. */
     OPERATOR_TRANSACTIONS(SeedRun.WithOperatorAndTransactions.class, Invariant.values()),
+    /** Whole clusters, each with an archive. */
+    ARCHIVE(SeedRun.WithArchive.class, Invariant.values()),
+    /** Whole clusters, each with an archive and a compacted topic. */
+    ARCHIVED_COMPACTION(SeedRun.WithArchivedCompaction.class, Invariant.values()),
+    /** Whole clusters, each with an archive and transactions. */
+    ARCHIVED_TRANSACTIONS(SeedRun.WithArchivedTransactions.class, Invariant.values()),
+    /** Clusters with an archive and the operator. */
+    OPERATOR_ARCHIVE(SeedRun.WithOperatorAndArchive.class, Invariant.values()),
     /** Hundreds of groups that elect leaders at once, on slow disks. */
     STORM(SeedRun.Storm.class, Invariant.values()),
 

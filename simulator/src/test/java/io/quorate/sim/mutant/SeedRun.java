@@ -78,6 +78,42 @@ public final class SeedRun implements LongFunction<String> {
         }
     }
 
+    /** Gives every seed an archive. */
+    public static final class WithArchive implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> Simulation.run(archived(seed), new Timeline(false)));
+        }
+    }
+
+    /** Gives every seed an archive and a compacted topic. */
+    public static final class WithArchivedCompaction implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> Simulation.run(archived(seed).withCompaction(true), new Timeline(false)));
+        }
+    }
+
+    /** Gives every seed an archive and transactions. */
+    public static final class WithArchivedTransactions implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> Simulation.run(archived(seed).withTransactions(true), new Timeline(false)));
+        }
+    }
+
+    private static Scenario archived(long seed) {
+        return Scenario.ofSeed(seed, Plot.NONE).withArchive(true);
+    }
+
+    /** Runs an {@link OperatorRun} with an archive. */
+    public static final class WithOperatorAndArchive implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> OperatorRun.run(seed, false, false, true, new Timeline(false)));
+        }
+    }
+
     /** Runs an {@link OperatorRun} with compacted topics. */
     public static final class WithOperator implements LongFunction<String> {
         @Override

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.archive;
+
+import static io.quorate.sim.invariant.Violation.require;
+
+import io.quorate.internal.v1.StoredTransaction;
+import io.quorate.internal.v1.TransactionOutcome;
+import io.quorate.internal.v1.TransactionalId;
+import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.InternalTopic;
+import io.quorate.node.api.TransactionApi;
+import io.quorate.node.cluster.coordinator.state.Command;
+import io.quorate.node.cluster.coordinator.state.CommandCodec;
+import io.quorate.node.cluster.transaction.TransactionReplay;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.coverage.Sightings;
+import io.quorate.sim.invariant.Invariant;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Checks the cuts of a restore against the whole logs, of which the archive may lack the ends. */
+final class WholeTransactions {
+    private record Name(long producerId, long number) {}
+
+    private final Map<GroupName, TrueLog> cuts;
+    private final Map<GroupName, TrueLog> logs;
+    private final Sightings sightings;
+
+    /** The commits that the coordinators have at their cuts, and those among them with which they are done. */
+    private final Set<Name> decided = new LinkedHashSet<>();
+
+    private final Set<Name> done = new LinkedHashSet<>();
+
+    /** Both maps have the same groups. */
+    WholeTransactions(Map<GroupName, TrueLog> cuts, Map<GroupName, TrueLog> logs, Sightings sightings) {
+        this.cuts = cuts;
+        this.logs = logs;
+        this.sightings = sightings;
+    }
+
+    void check() {
+        cuts.forEach((group, cut) -> {
+            if (group.topic().equals(TransactionApi.TOPIC)) {
+                readDecisions(cut);
+            }
+        });
+        logs.forEach((group, log) -> {
+            if (group.topic().equals(GroupApi.TOPIC)) {
+                checkOffsets(group, log);
+            } else if (group.groupId() > 0 && InternalTopic.holdsRecords(group.topic())) {
+                log.transactions().forEach(part -> check(group, part));
+            }
+        });
+    }
+
+    private void readDecisions(TrueLog coordinator) {
+        TransactionReplay replay = new TransactionReplay();
+        for (LogEntry entry : coordinator.entries()) {
+            for (TransactionalId id : replay.apply(entry)) {
+                StoredTransaction last = id.getLast();
+                if (last.getOutcome() == TransactionOutcome.TRANSACTION_OUTCOME_COMMITTED) {
+                    Name name = new Name(last.getProducer().getId(), last.getNumber());
+                    (last.getParticipantsCount() == 0 ? List.of(decided, done) : List.of(decided))
+                            .forEach(set -> set.add(name));
+                }
+            }
+        }
+    }
+
+    /** Returns whether the restored cluster commits the transaction. */
+    private boolean check(GroupName group, TrueLog.Part part) {
+        Name name = new Name(part.producerId, part.number);
+        long cut = Objects.requireNonNull(cuts.get(group)).lastIndex();
+        boolean commits = decided.contains(name);
+        boolean isEnded = part.endIndex <= cut;
+        require(
+                commits
+                        ? part.entries.stream().allMatch(entry -> entry.index() <= cut)
+                                && (isEnded || !done.contains(name))
+                        : !(isEnded && part.commits),
+                Invariant.RESTORED_TRANSACTION_IS_WHOLE,
+                "%s is cut at index %d, and has %s at %s and its end at %d; at the coordinator's cut it is %s",
+                group,
+                cut,
+                name,
+                part.entries.stream().map(LogEntry::index).toList(),
+                part.endIndex,
+                done.contains(name) ? "done" : commits ? "committed" : "not committed");
+        if (commits && !isEnded) {
+            sightings.met(RareState.RESTORED_BETWEEN_DECISION_AND_END);
+        }
+        return commits;
+    }
+
+    /** A late copy of a request may stage offsets again, so only the first one counts. */
+    private void checkOffsets(GroupName group, TrueLog log) {
+        Map<Name, TrueLog.Part> all = new LinkedHashMap<>();
+        Map<Long, TrueLog.Part> open = new TreeMap<>();
+        Map<TrueLog.Part, Command> staged = new LinkedHashMap<>();
+        for (LogEntry entry : log.entries()) {
+            for (Command command : CommandCodec.commandsOf(entry)) {
+                if (command instanceof Command.End end) {
+                    TrueLog.end(open, end.end(), entry);
+                } else if (command instanceof Command.Stage stage) {
+                    TrueLog.Part part = new TrueLog.Part(
+                            stage.transaction().producer().id(),
+                            stage.transaction().number());
+                    if (all.putIfAbsent(new Name(part.producerId, part.number), part) == null) {
+                        part.entries.add(entry);
+                        open.put(part.producerId, part);
+                        staged.put(part, stage.commit());
+                    }
+                }
+            }
+        }
+        staged.forEach((part, offsets) -> {
+            if (!check(group, part)) {
+                return;
+            }
+            if (offsets instanceof Command.Commit commit) {
+                commit.offsets().forEach(each -> checkInput(each.partition(), each.offset()));
+            } else {
+                ((Command.Replace) offsets).offsets().forEach(each -> checkInput(each.partition(), each.offset()));
+            }
+        });
+    }
+
+    private void checkInput(long groupId, long offset) {
+        cuts.forEach((input, cut) -> require(
+                input.groupId() != groupId || cut.nextOffset() >= offset,
+                Invariant.RESTORED_OFFSET_HAS_ITS_INPUT,
+                "a restore commits the offset %d of %s, and cuts that at offset %d",
+                offset,
+                input,
+                cut.nextOffset()));
+    }
+}
