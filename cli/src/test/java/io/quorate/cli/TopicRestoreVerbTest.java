@@ -3,8 +3,9 @@ package io.quorate.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import io.quorate.cli.base.ExitCode;
+
 import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.cli.base.ExitCode;
 import io.quorate.node.server.QuorateServer;
 import java.nio.file.Path;
 import java.util.Map;
@@ -24,7 +25,8 @@ class TopicRestoreVerbTest {
 
     private String run(QuorateServer server, int exitCode, String input, String command) {
         Ran ran = new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", server.clientAddress()))
-                .withInput(input).run((command + " --timeout 60s").split(" ", -1));
+                .withInput(input)
+                .run((command + " --timeout 60s").split(" ", -1));
         assertEquals(exitCode, ran.exitCode(), ran::toString);
         return exitCode == ExitCode.OK ? ran.out() : ran.err();
     }
@@ -35,9 +37,11 @@ class TopicRestoreVerbTest {
         try (QuorateServer server = OneNode.start(directory, Map.of("QUORATE_ARCHIVE_URL", archive.toString()))) {
             run(server, ExitCode.OK, "", "topic create orders");
             run(server, ExitCode.OK, "a\nb\n", "append orders");
-            assertTrue(run(server, ExitCode.PRECONDITION, "", "topic restore orders").contains("--as"));
+            assertTrue(run(server, ExitCode.PRECONDITION, "", "topic restore orders")
+                    .contains("--as"));
             run(server, ExitCode.OK, "", "topic delete orders");
-            assertTrue(run(server, ExitCode.NOT_FOUND, "", "topic restore odrers").contains("deleted topics: orders ("));
+            assertTrue(
+                    run(server, ExitCode.NOT_FOUND, "", "topic restore odrers").contains("deleted topics: orders ("));
 
             String said = run(server, ExitCode.OK, "", "topic restore orders");
 

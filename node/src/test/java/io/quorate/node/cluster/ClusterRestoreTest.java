@@ -563,4 +563,41 @@ class ClusterRestoreTest {
         start();
         assertReplicasHave(written.subList(0, 33));
     }
+
+    @Test
+    @DisplayName("does not serve a topic whose own restore was unfinished, and can restore that again")
+    void duringRestoreOfTopic() {
+        found(3, TopicSettings.DEFAULT);
+        write(3);
+        cluster.alter(TABLE.topic(), TopicSettings.Change.NONE, 0, 1).value();
+        cluster.delete(TABLE.topic()).value();
+        restoreTopic().value();
+        cluster.node(registry()
+                        .topic(TABLE.topic())
+                        .orElseThrow()
+                        .partitions()
+                        .get(0)
+                        .replicas()
+                        .get(0)
+                        .value())
+                .kill();
+
+        destroy(1);
+        run(request(LATEST, 1, "test"));
+        archived.start();
+
+        assertTrue(VirtualCluster.localTail(cluster.node(1), TABLE).isRefusedAs(Refusal.Reason.CHANGE_REFUSED));
+        cluster.delete(TABLE.topic()).value();
+        archived.awaitReceipt();
+        assertTrue(registry().movingGroups().isEmpty());
+        cluster.poll("the topic", () -> restoreTopic().value().stage() == TopicRestore.Stage.DONE);
+        assertEquals(written, read(cluster.leader(TABLE)));
+    }
+
+    private VirtualCluster.Answer<TopicRestore> restoreTopic() {
+        TopicRestore.Request request =
+                new TopicRestore.Request(TABLE.topic(), TABLE.topic(), 0, TopicSettings.Change.NONE, false);
+        return cluster.askMetadataLeader(
+                "a restore", (leader, answer) -> leader.api().restoreTopic(request, answer));
+    }
 }

@@ -100,7 +100,10 @@ class TopicRestoreTest {
             return !(answer.isRefused() && answer.refusal().retryMayHelp(true))
                     && answer.value().stage() == Stage.DONE;
         });
-        cluster.lastingLeader(as);
+        if (cluster.running().equals(cluster.all())) {
+            // The handover to the preferred leader would refuse an append.
+            cluster.lastingLeader(as);
+        }
     }
 
     private void awaitStage(StoredRestore.Stage stage) {
