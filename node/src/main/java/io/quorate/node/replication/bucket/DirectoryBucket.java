@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.LongSupplier;
 
 /**
@@ -40,6 +41,9 @@ public final class DirectoryBucket implements Bucket {
     private final Disk disk;
     private final Disk readOnly;
     private final LongSupplier random;
+
+    /** The folders in the root from which an object was read. A mount that ends leaves the root, but not these. */
+    private final Set<Path> read = new ConcurrentSkipListSet<>();
 
     /**
      * @param readOnly opens the objects, so that a restore needs no right to write
@@ -63,6 +67,9 @@ public final class DirectoryBucket implements Bucket {
         return call(key, "cannot write", () -> {
             for (int attempt = 1; ; attempt++) {
                 requireRoot();
+                if (read.contains(topOf(key)) && !disk.exists(topOf(key))) {
+                    throw new IOException("the folder " + topOf(key) + " is gone; mount the directory again");
+                }
                 try {
                     // Each level is forced, because the node that has created it may not have done so yet.
                     for (int slash = key.indexOf('/'); slash >= 0; slash = key.indexOf('/', slash + 1)) {
@@ -86,6 +93,7 @@ public final class DirectoryBucket implements Bucket {
                 if (file.read(bytes, position) < bytes.capacity()) {
                     throw new IOException("the file is shorter than its size");
                 }
+                read.add(topOf(key));
                 return bytes.array();
             } catch (NoSuchFileException missing) {
                 requireRoot();
@@ -164,10 +172,15 @@ public final class DirectoryBucket implements Bucket {
             disk.forceDirectory(folder);
             for (Path empty = folder; !empty.equals(root); empty = folderOf(empty)) {
                 deleteIfThere(empty);
+                read.remove(empty);
             }
         } catch (NoSuchFileException | DirectoryNotEmptyException settled) {
             // The folder is gone, or still in use.
         }
+    }
+
+    private Path topOf(String key) {
+        return root.resolve(key.substring(0, key.indexOf('/') + 1));
     }
 
     private static Path folderOf(Path path) {

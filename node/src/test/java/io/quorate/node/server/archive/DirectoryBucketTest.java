@@ -13,6 +13,7 @@ import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.DirectoryBucket;
 import io.quorate.node.testing.BucketContract;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
@@ -54,6 +55,22 @@ class DirectoryBucketTest extends BucketContract {
         assertFails(Kind.ABSENT, () -> bucket.copy("a/object", "a/copy"));
         assertFails(Kind.ABSENT, () -> bucket.delete(List.of("a/object")));
         assertFalse(Files.exists(root.resolve("mount")));
+    }
+
+    @Test
+    @DisplayName("whose mount has left an empty directory takes no object for a folder that it has read")
+    void emptyMountPoint(@TempDir Path elsewhere) throws IOException {
+        put("a/receipt", bytes(3));
+        bucket.get("a/receipt", 0, 1);
+
+        Files.move(root.resolve("a"), elsewhere.resolve("a"));
+        assertFails(Kind.ABSENT, () -> put("a/1/pack", bytes(3)));
+
+        Files.move(elsewhere.resolve("a"), root.resolve("a"));
+        put("a/1/pack", bytes(3));
+        bucket.delete(List.of("a/1/pack", "a/receipt"));
+        put("a/again", bytes(3));
+        assertEquals(List.of("again"), names("a/", ""));
     }
 
     @Test
