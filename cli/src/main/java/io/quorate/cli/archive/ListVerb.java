@@ -10,7 +10,6 @@ import io.quorate.cli.output.TableOutput;
 import io.quorate.node.cluster.restore.Folder;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,7 +36,7 @@ final class ListVerb extends Verb {
         Table table = new Table("CLUSTER", "FOLDER", "FROM", "UNTIL");
         List<Object> json = new ArrayList<>();
         for (Folder folder : bucket.with(context, Folder::list)) {
-            String name = HexFormat.of().toHexDigits(folder.id());
+            String name = folder.name();
             String from = Instant.ofEpochMilli(folder.fromMillis()).toString();
             String until = Instant.ofEpochMilli(folder.untilMillis()).toString();
             table.row(folder.clusterId(), name, from, until);

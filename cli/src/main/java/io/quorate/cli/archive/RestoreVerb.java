@@ -68,7 +68,10 @@ final class RestoreVerb extends Verb {
             description = "Another id than the source's makes a fork, which can run beside it. Default: cluster.id.")
     private @Nullable String clusterId;
 
-    @Option(names = "--source", paramLabel = "ID", description = "The cluster to restore, if the archive has several.")
+    @Option(
+            names = "--source",
+            paramLabel = "ID",
+            description = "The cluster or folder to restore, if there are several.")
     private @Nullable String source;
 
     @Option(names = "--lift-retention", description = "Remove each retention.ms that would delete restored records.")

@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicRestore;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.archive.Receipt;
+import io.quorate.node.cluster.restore.Folder;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.testing.MemoryBucket;
@@ -18,6 +20,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -182,6 +186,27 @@ class ArchiveTest {
     }
 
     @Test
+    @DisplayName("writes no receipt that lacks a new topic, when a request has all older groups archived early")
+    void flushOfOlderGroups() {
+        archived.awaitReceipt();
+        cluster.create("new", 1, 3, 0).value();
+        long createdMillis = cluster.currentTimeMillis();
+        // A round covers the time until a second before it begins.
+        cluster.run(1_100);
+
+        cluster.metadataLeader()
+                .api()
+                .restoreTopic(new TopicRestore.Request("gone", "gone", 0, TopicSettings.Change.NONE, true), any -> {});
+        cluster.poll("a receipt", () -> archived.state().getUntilMs() > createdMillis);
+
+        assertEquals(
+                2,
+                Folder.choose(bucket, Optional.empty(), OptionalLong.empty())
+                        .last()
+                        .getEndsCount());
+    }
+
+    @Test
     @DisplayName("copies the base of a compacted topic, and deletes replaced values once they have expired")
     void compacted() {
         create(KeyedTopic.EAGER);
@@ -253,6 +278,24 @@ class ArchiveTest {
                         .orElseThrow()
                         .get(Receipt.shelfOf(bucket, archived.state().getFolder()))));
         assertEquals(folder, archived.state().getFormers(0).getFolder());
+    }
+
+    @Test
+    @DisplayName("is restored from its later folder, if it has had another bucket for a while")
+    void backToFirstBucket() {
+        for (MemoryBucket next : List.of(new MemoryBucket("memory://second"), bucket)) {
+            cluster.all().forEach(VirtualNode::kill);
+            cluster.all().forEach(node -> node.bucket = next);
+            cluster.all().forEach(VirtualNode::start);
+            cluster.awaitReady();
+            long now = cluster.currentTimeMillis();
+            cluster.poll("a receipt", () -> archived.state().getUntilMs() > now);
+        }
+
+        assertEquals(2, Folder.list(bucket).size());
+        assertEquals(
+                archived.state().getFolder(),
+                Folder.choose(bucket, Optional.empty(), OptionalLong.empty()).id());
     }
 
     @Test

@@ -34,6 +34,7 @@ import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -361,6 +362,56 @@ class ClusterRestoreTest {
 
         assertTrue(registry().access().user("gone").isEmpty());
         assertTrue(registry().access().user("new").isPresent());
+    }
+
+    @Test
+    @DisplayName("takes neither records nor users from an empty cluster that its nodes have founded after the loss")
+    void foundedAnew() {
+        found(1, TopicSettings.DEFAULT);
+        SecuredCluster.change(cluster, new AccessChange.CreateUser("kept", false, Optional.empty(), List.of()))
+                .value();
+        write(2);
+        Optional<RestoreRequest.Time> at = now();
+        destroy(1);
+        archived.start();
+        destroy(1);
+
+        assertThrows(RecoveryRefusedException.class, () -> plan(request(LATEST, 1, "test")));
+        run(request(at, 1, "test"));
+        start();
+
+        assertTrue(registry().access().user("kept").isPresent());
+        restore(LATEST, 1);
+        assertReplicasHave(written);
+    }
+
+    @Test
+    @DisplayName("asks for a folder if the source has outlived a trial restore, and takes nothing from that trial")
+    void afterTrial() {
+        found(1, TopicSettings.DEFAULT);
+        SecuredCluster.change(cluster, new AccessChange.CreateUser("gone", false, Optional.empty(), List.of()))
+                .value();
+        ArchivedCluster source = archived;
+        String folder = HexFormat.of().toHexDigits(source.state().getFolder());
+        source.awaitReceipt();
+        use(source.beside(1, "test"));
+        run(request(LATEST, 1, "test"));
+        start();
+        long trialEndMillis = cluster.currentTimeMillis();
+        use(source);
+        cluster.poll("the end of the trial", () -> cluster.currentTimeMillis() > trialEndMillis);
+        SecuredCluster.change(cluster, new AccessChange.DeleteUser("gone")).value();
+        write(2);
+        destroy(1);
+
+        RecoveryRefusedException refused =
+                assertThrows(RecoveryRefusedException.class, () -> plan(request(LATEST, 1, "test")));
+        assertTrue(refused.cure().contains(folder), refused::cure);
+        run(new RestoreRequest(Optional.of(folder), LATEST, List.of(1), Optional.empty(), false));
+        start();
+
+        assertTrue(registry().access().user("gone").isEmpty());
+        assertReplicasHave(written);
     }
 
     @Test

@@ -285,6 +285,9 @@ final class Receipts {
                 ArchiveReceipt.newBuilder()
                         .setUntilMs(finished.round().getUntilMs())
                         .setNextGroupId(finished.nextGroupId())
+                        .addAllFormerFolders(state().getFormersList().stream()
+                                .map(StoredArchive.Former::getFolder)
+                                .toList())
                         .addAllEnds(finished.ends()),
                 () -> receiptedRound = finished.round().getNumber());
     }

@@ -85,9 +85,7 @@ public final class ClusterRestore {
         lives = Folder.list(folder.bucket()).stream()
                 .filter(life -> List.of(folder.clusterId(), clusterId).contains(life.clusterId()))
                 .toList();
-        latest = lives.stream()
-                .filter(life -> life.clusterId().equals(folder.clusterId()))
-                .reduce(folder, (earlier, later) -> later);
+        latest = lives.stream().filter(life -> life.succeeds(folder)).reduce(folder, (earlier, later) -> later);
         newest = RegistryHistory.newest(latest);
 
         Map<NodeId, String> zones = new TreeMap<>();

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.restore;
 
 import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchivedLog;
@@ -49,39 +50,67 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
     /**
      * Finds the latest life of a cluster that covers a time.
      *
-     * @param clusterId may be empty if the bucket has only one cluster
+     * @param source a cluster id or a folder; may be empty if the bucket has only one cluster
      * @param atMillis empty for the latest time
-     * @throws RecoveryRefusedException if there is none
+     * @throws RecoveryRefusedException if there is none, or if none is the latest
      */
-    public static Folder choose(Bucket bucket, Optional<String> clusterId, OptionalLong atMillis) {
+    public static Folder choose(Bucket bucket, Optional<String> source, OptionalLong atMillis) {
         List<Folder> all = list(bucket);
         if (all.isEmpty()) {
             throw new RecoveryRefusedException(
                     bucket.url() + " has no archive with a receipt", "give the archive.url of the cluster");
         }
         List<String> clusters = all.stream().map(Folder::clusterId).distinct().toList();
-        if (clusterId.map(id -> !clusters.contains(id)).orElse(clusters.size() > 1)) {
+        List<Folder> lives = all.stream()
+                .filter(life -> source.map(List.of(life.clusterId(), life.name())::contains)
+                        .orElse(clusters.size() == 1))
+                .toList();
+        if (lives.isEmpty()) {
             throw new RecoveryRefusedException(
                     bucket.url() + " has the clusters " + String.join(", ", clusters),
                     "name one of them with --source");
         }
-        List<Folder> lives = all.stream()
-                .filter(life -> life.clusterId().equals(clusterId.orElse(clusters.get(0))))
-                .toList();
-        return lives.stream()
+        List<Folder> covering = lives.stream()
                 .filter(life -> atMillis.isEmpty() || life.covers(atMillis.getAsLong()))
-                .reduce((earlier, later) -> later)
-                .orElseThrow(() -> outside(atMillis.orElseThrow(), lives));
+                .toList();
+        List<Folder> latest = covering.stream()
+                .filter(life -> covering.stream().noneMatch(other -> other.succeeds(life)))
+                .toList();
+        if (latest.size() > 1) {
+            throw new RecoveryRefusedException(
+                    bucket.url() + " has several histories of the cluster "
+                            + latest.get(0).clusterId(),
+                    "name the folder of one with --source: "
+                            + latest.stream()
+                                    .map(life -> life.name() + " " + life.times())
+                                    .collect(Collectors.joining(", or ")));
+        }
+        return latest.stream().findFirst().orElseThrow(() -> outside(atMillis.orElseThrow(), lives));
+    }
+
+    /**
+     * Whether this life has taken the place of another. The same cluster id does not tell: nodes on empty disks found a cluster
+     * anew, and a source may outlive a trial of its restore.
+     */
+    boolean succeeds(Folder other) {
+        boolean followsBreak = Breaks.lieBetween(0, generation()) && generation() > other.generation();
+        return clusterId().equals(other.clusterId())
+                && untilMillis() > other.untilMillis()
+                && (followsBreak || last.getFormerFoldersList().contains(other.id));
     }
 
     public static RecoveryRefusedException outside(long atMillis, List<Folder> lives) {
         return new RecoveryRefusedException(
                 "the archive does not reach " + Instant.ofEpochMilli(atMillis),
-                "choose a time "
-                        + lives.stream()
-                                .map(life -> "from " + Instant.ofEpochMilli(life.fromMillis()) + " to "
-                                        + Instant.ofEpochMilli(life.untilMillis()))
-                                .collect(Collectors.joining(", or ")));
+                "choose a time " + lives.stream().map(Folder::times).collect(Collectors.joining(", or ")));
+    }
+
+    public String name() {
+        return HexFormat.of().toHexDigits(id);
+    }
+
+    private String times() {
+        return "from " + Instant.ofEpochMilli(fromMillis()) + " to " + Instant.ofEpochMilli(untilMillis());
     }
 
     public String clusterId() {

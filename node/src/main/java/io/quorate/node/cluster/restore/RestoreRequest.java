@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 /**
  * What an operator asks of a {@link ClusterRestore}.
  *
- * @param source the id of the cluster in the archive; may be empty if that has only one
+ * @param source a cluster id or a folder in the archive; may be empty if that has only one cluster
  * @param at empty for the time of the last receipt
  * @param nodes the ids of the new nodes; the first gets the directory. Empty for those of the source
  * @param clusterId another id than the source's makes a fork
