@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Asks the leaders of all groups to archive their logs, for one leadership of the registry. A group that does not answer
@@ -127,8 +128,8 @@ final class Rounds {
     /** Empty unless all groups have finished a round after the one with this number, and no gap has its time. */
     Optional<Finished> finishedAfter(long roundNumber) {
 
-        return groups.values().stream()
-                .map(group -> group.vouched.getRound())
+        // A later round is only for some groups, and knows nothing of the topics that were created since.
+        return Stream.concat(Stream.of(last), groups.values().stream().map(group -> group.vouched.getRound()))
                 .min(Comparator.comparingLong(ArchiveRound::getNumber))
                 .filter(round -> round.getNumber() > roundNumber)
                 .filter(round -> groups.values().stream()
