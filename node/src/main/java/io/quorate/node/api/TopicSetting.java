@@ -145,8 +145,7 @@ public record TopicSetting<T>(
             "off",
             Right.ALTER,
             Feature.ARCHIVE,
-            "Whether `remote.storage.enable` counts. Set it for a topic that had that setting before feature level 3."
-                    + " Kafka's clients do not see it.");
+            "Whether `remote.storage.enable` counts." + " Kafka's clients do not see it.");
 
     public static final TopicSetting<Long> LOCAL_RETENTION_BYTES = row(
             "local.retention.bytes",

@@ -75,11 +75,28 @@ class ArchiveFixtureTest {
         TopicSettings.Change tiered = TopicSettings.Change.NONE
                 .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
                 .with(TopicSetting.LOCAL_RETENTION_MS, 0L);
-        cluster.alter(LOG.topic(), tiered.with(TopicSetting.SEGMENT_MS, 1_000L), 0).value();
-        long groupId = cluster.node(1).sources().registry().topic(LOG.topic()).orElseThrow().partitions().get(0).groupId();
+        cluster.alter(LOG.topic(), tiered.with(TopicSetting.SEGMENT_MS, 1_000L), 0)
+                .value();
+        long groupId = cluster.node(1)
+                .sources()
+                .registry()
+                .topic(LOG.topic())
+                .orElseThrow()
+                .partitions()
+                .get(0)
+                .groupId();
         table.awaitSwept();
-        cluster.poll("a full pack", () -> cluster.node(1).sources().reports().base(groupId).orElseThrow().floor() == 2);
-        cluster.alter(LOG.topic(), tiered.with(TopicSetting.SEGMENT_MS, 3_600_000L), 0).value();
+        cluster.poll(
+                "a full pack",
+                () -> cluster.node(1)
+                                .sources()
+                                .reports()
+                                .base(groupId)
+                                .orElseThrow()
+                                .floor()
+                        == 2);
+        cluster.alter(LOG.topic(), tiered.with(TopicSetting.SEGMENT_MS, 3_600_000L), 0)
+                .value();
         writer.write(LOG, "tail=3");
         writer.commit();
         writer.write(LOG, "open=4");
@@ -89,13 +106,15 @@ class ArchiveFixtureTest {
         VirtualCluster cluster = machines.cluster;
         VirtualNode node = cluster.node(1);
         long now = cluster.currentTimeMillis();
-        RestoreRequest request = new RestoreRequest(Optional.empty(), Optional.empty(), List.of(1), Optional.empty(), false);
+        RestoreRequest request =
+                new RestoreRequest(Optional.empty(), Optional.empty(), List.of(1), Optional.empty(), false);
         ClusterRestore.plan(node.disk(), Path.of("/data"), machines.bucket, request, RestorePoint.Workers.ONE, now)
                 .run(now, now, bytes -> {});
 
         machines.start();
 
         assertEquals(List.of("packed=1", "tail=3"), TransactionalWriter.readCommitted(cluster, node, LOG));
-        assertEquals(List.of("cake=4", "tea=5"), TransactionalWriter.readCommitted(cluster, node, CompactedTopic.TABLE));
+        assertEquals(
+                List.of("cake=4", "tea=5"), TransactionalWriter.readCommitted(cluster, node, CompactedTopic.TABLE));
     }
 }

@@ -172,7 +172,7 @@ public record ArchiveDiagnosis(
                         List.of(
                                 "is written by a second cluster",
                                 "stop the cluster that runs on cloned disks, or give it a history of its own");
-                    default -> List.of("cannot be reached", "start or mount it, or mend the network to it" + check);
+                    default -> List.of("cannot be reached", "bring the store or the mount back" + check);
                 };
         return new Finding(
                 Cause.ARCHIVE_TROUBLE,
