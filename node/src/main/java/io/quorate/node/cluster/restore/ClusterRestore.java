@@ -33,6 +33,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -85,7 +86,10 @@ public final class ClusterRestore {
         lives = Folder.list(folder.bucket()).stream()
                 .filter(life -> List.of(folder.clusterId(), clusterId).contains(life.clusterId()))
                 .toList();
-        latest = lives.stream().filter(life -> life.succeeds(folder)).reduce(folder, (earlier, later) -> later);
+        latest = lives.stream()
+                .filter(life -> life.succeeds(folder))
+                .max(Comparator.comparingLong(Folder::untilMillis))
+                .orElse(folder);
         newest = RegistryHistory.newest(latest);
 
         Map<NodeId, String> zones = new TreeMap<>();

@@ -93,7 +93,9 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
      * anew, and a source may outlive a trial of its restore.
      */
     boolean succeeds(Folder other) {
-        boolean followsBreak = Breaks.lieBetween(0, generation()) && generation() > other.generation();
+        // A life on older disks knows nothing of the breaks since, so its generation may be lower.
+        boolean followsBreak = Breaks.lieBetween(0, generation())
+                && (generation() > other.generation() || fromMillis() > other.untilMillis());
         return clusterId().equals(other.clusterId())
                 && untilMillis() > other.untilMillis()
                 && (followsBreak || last.getFormerFoldersList().contains(other.id));
