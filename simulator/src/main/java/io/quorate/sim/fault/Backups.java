@@ -155,7 +155,10 @@ public final class Backups {
     void foundAgain(Fault fault) {
         List<SimulatedNode> founders =
                 nodes.stream().filter(SimulatedNode::foundsWithoutOthers).toList();
-        if (!founders.stream().allMatch(diskReplacement::mayBeLost)) {
+        // A node whose registry is still empty relies on nobody, and would believe the new disks.
+        boolean hasWitness =
+                nodes.stream().anyMatch(node -> !founders.contains(node) && diskReplacement.votesInRegistry(node));
+        if (!hasWitness || !founders.stream().allMatch(diskReplacement::mayBeLost)) {
             return;
         }
         for (SimulatedNode founder : founders) {

@@ -4,6 +4,7 @@ package io.quorate.sim.fault;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Prng;
 import io.quorate.sim.check.ClusterChecker;
 import io.quorate.sim.coverage.RareState;
@@ -89,6 +90,10 @@ public final class DiskReplacement {
                 && !node.isStale()
                 && node.hasMemory()
                 && mayBeDamaged(node);
+    }
+
+    boolean votesInRegistry(SimulatedNode node) {
+        return checker.replicas(METADATA_GROUP).stream().map(MemberId::node).anyMatch(node.id()::equals);
     }
 
     /** A cluster that has just grown may still be copying a partition. */
