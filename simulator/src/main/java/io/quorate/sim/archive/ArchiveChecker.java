@@ -16,6 +16,7 @@ import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -43,12 +44,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /** Owns the bucket of a run. It watches each change, and now and then works out a restore from the objects. */
 public final class ArchiveChecker implements SimulatedBucket.Watcher {
     private static final int LOOK_MILLIS = 700;
 
-    /** With right clocks, a receipt's time is at most this much too late. */
+    /** The time of a node runs at most this far ahead of the clocks, and that of a receipt ahead of the truth. */
     private static final int EARLY_MILLIS = 250;
 
     /** With right clocks, the time of a node is at most this far from the true time. */
@@ -59,6 +61,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     private final Sightings sightings;
     private final Consumer<Runnable> judge;
     private final BooleanSupplier areClocksRight;
+    private final LongSupplier latestClock;
     private final SimulatedBucket bucket;
     private final RestoreChecker restores;
     private final ManifestChecker manifests = new ManifestChecker();
@@ -81,11 +84,16 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     private long untilMillis;
     private int receipts;
     private boolean hasDeleted;
+
+    /** The earliest time that each deletion so far had to spare. */
+    private long keptFromMillis;
+
     private boolean mayHaveGaps;
 
     /**
      * @param judge runs a check, and ends the run if that throws
      * @param areClocksRight whether all clocks have been right so far
+     * @param latestClock gives the latest time that any node tells
      */
     public ArchiveChecker(
             VirtualTime time,
@@ -93,12 +101,14 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             Sightings sightings,
             Timeline timeline,
             Consumer<Runnable> judge,
-            BooleanSupplier areClocksRight) {
+            BooleanSupplier areClocksRight,
+            LongSupplier latestClock) {
         this.time = time;
         this.prng = prng;
         this.sightings = sightings;
         this.judge = judge;
         this.areClocksRight = areClocksRight;
+        this.latestClock = latestClock;
         this.restores = new RestoreChecker(sightings);
         this.bucket = new SimulatedBucket(time, prng.split(), sightings, timeline, this);
     }
@@ -231,6 +241,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     @Override
     public void onDeleted(String key) {
         hasDeleted = true;
+        keptFromMillis = Math.max(keptFromMillis, latestClock.getAsLong() - bucket.keepMillis() + EARLY_MILLIS);
         onChanged(key);
     }
 
@@ -261,6 +272,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 .filter(shelf -> isOfLiveGroup(shelf, life.last()))
                 .forEach(this::checkNewestManifest);
         check(life, drawTime(life));
+        if (areClocksRight.getAsBoolean() && keptFromMillis > life.fromMillis() && prng.nextInt(4) == 0) {
+            checkExpired(life);
+        }
     }
 
     /** The next leader continues it. */
@@ -288,7 +302,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
     /** Empty stands for the last receipt. A deletion threatens the oldest time most. */
     private OptionalLong drawTime(Folder life) {
-        long oldest = Math.max(life.fromMillis(), now() - bucket.keepMillis() + EARLY_MILLIS);
+        long oldest = Math.max(life.fromMillis(), keptFromMillis);
         boolean wantsOldest = hasDeleted && prng.nextInt(3) > 0;
         hasDeleted = false;
         if (!areClocksRight.getAsBoolean() || oldest > life.untilMillis() || (!wantsOldest && prng.nextInt(2) == 0)) {
@@ -313,6 +327,17 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         }
     }
 
+    /** A time that has expired may be refused, but must not be restored wrongly. */
+    private void checkExpired(Folder life) {
+        int span = (int) (Math.min(keptFromMillis, life.untilMillis()) - life.fromMillis());
+        try {
+            check(RestorePoint.find(
+                    life, OptionalLong.of(life.fromMillis() + prng.nextInt(span + 1)), RestorePoint.Workers.ONE));
+        } catch (RecoveryRefusedException | BucketException refused) {
+            sightings.met(RareState.EXPIRED_TIME_REFUSED);
+        }
+    }
+
     private Violation unrestorable(Folder life, OptionalLong atMillis, RuntimeException cause) {
         return new Violation(
                 Invariant.KEPT_TIME_IS_RESTORABLE,
@@ -331,7 +356,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             if (areClocksRight.getAsBoolean() && cut.isVouched()) {
                 checkTime(cut.name(), log, applied, point.millis());
             }
-            if (cut.isVouched()) {
+            if (cut.isVouched() && point.millis() >= Math.min(keptFromMillis, untilMillis)) {
                 checkPacks(cut.log().shelf(), cut.manifest().base().packs(), "a restore");
             }
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.archive;
 
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.check.GroupOracle;
@@ -8,6 +9,7 @@ import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Scenario;
+import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.time.NodeClock;
 import io.quorate.sim.time.Timeline;
 import io.quorate.sim.workload.Clients;
@@ -23,12 +25,17 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>The writers finish, in some runs without the bucket.
  *   <li>A receipt covers all that they have written.
- *   <li>In some runs, the objects that were obsolete by then go.
+ *   <li>The disks give up what they have kept for the archive. In some runs, the objects that were obsolete by then go.
  * </ol>
  */
 public final class ArchivedRun implements Workload.Addition {
     private static final int HEAD_START_MILLIS_MAX = 4_000;
     private static final int LOOK_MILLIS = 300;
+
+    /** A trim deletes whole segments, and only those that two snapshots cover. */
+    private static final long SLACK_SEGMENTS = 3;
+
+    private static final int BATCH_BYTES_MAX = 10_000;
 
     private final List<SimulatedNode> nodes;
     private final Workload workload;
@@ -36,6 +43,7 @@ public final class ArchivedRun implements Workload.Addition {
     private final ArchiveChecker checker;
     private final Outages outages;
     private final Optional<TieringSwitch> tiering;
+    private final long slackBytes;
     private final boolean endsWithoutBucket;
     private final boolean awaitsDeletions;
 
@@ -48,12 +56,14 @@ public final class ArchivedRun implements Workload.Addition {
 
     public ArchivedRun(
             Scenario scenario,
+            SimulationOptions options,
             List<SimulatedNode> nodes,
             Workload workload,
             Clients clients,
             Timeline timeline,
             Prng prng) {
         this.nodes = nodes;
+        this.slackBytes = SLACK_SEGMENTS * Math.max(options.logStore().segmentBytes(), BATCH_BYTES_MAX);
         this.workload = workload;
         this.clients = clients;
         checker = new ArchiveChecker(
@@ -62,7 +72,10 @@ public final class ArchivedRun implements Workload.Addition {
                 clients.sightings(),
                 timeline,
                 clients.verdict()::judge,
-                () -> areRight(nodes));
+                () -> areRight(nodes),
+                () -> nodes.stream()
+                        .mapToLong(node -> node.clock().currentTimeMillis())
+                        .reduce(0, Math::max));
         outages = new Outages(checker.bucket(), clients.time(), nodes.size(), prng.split());
         // That plot looks for its record in the log.
         tiering = prng.nextInt(2) == 0 && scenario.plot() != Plot.SHARED_DAMAGE
@@ -71,7 +84,11 @@ public final class ArchivedRun implements Workload.Addition {
                 : Optional.empty();
         // Some transactional writers read their input first.
         endsWithoutBucket = prng.nextInt(4) == 0 && !(tiering.isPresent() && scenario.hasTransactions());
-        awaitsDeletions = prng.nextInt(2) == 0;
+        awaitsDeletions = prng.nextInt(2) == 0 && scenario.plot() != Plot.GAP_IN_ARCHIVE;
+        if (scenario.plot() == Plot.GAP_IN_ARCHIVE) {
+            // Otherwise the gap would expire before a receipt follows it.
+            checker.bucket().keepAll();
+        }
         nodes.forEach(node -> node.archiveInto(checker.bucket()));
     }
 
@@ -153,9 +170,28 @@ public final class ArchivedRun implements Workload.Addition {
                         obsolete.get().stream()
                                 .filter(checker.bucket().objects()::containsKey)
                                 .map(key -> "the bucket keeps " + key),
-                        clients.checker().oracles().stream().flatMap(group -> whyNotErased(group).stream()))
+                        clients.checker().oracles().stream()
+                                .flatMap(group -> whyNotErased(group).or(() -> whyNotTrimmed(group)).stream()))
                 .limit(1)
                 .toList();
+    }
+
+    /** The replicas have kept trimmed entries for the archive, and must now let them go. */
+    private Optional<String> whyNotTrimmed(GroupOracle group) {
+        return clients.checker().replicas(group.groupId()).stream()
+                .filter(member -> group.lowWatermark() > 0)
+                .filter(member -> {
+                    long firstIndex =
+                            nodes.get(MemberId.node(member).value() - 1).disk().firstIndex(group.groupId());
+                    return group.records().stream()
+                                    .filter(entry ->
+                                            entry.index() >= firstIndex && entry.nextOffset() <= group.lowWatermark())
+                                    .mapToLong(entry -> entry.payload().size())
+                                    .sum()
+                            > slackBytes;
+                })
+                .findFirst()
+                .map(member -> member + " keeps trimmed entries of group " + group.groupId());
     }
 
     /** Replaced values become obsolete once a manifest has both the sweep and a snapshot behind it. */

@@ -37,7 +37,13 @@ final class OperatorArchive {
         this.clients = clients;
         this.faults = faults;
         this.checker = new ArchiveChecker(
-                cluster.time, cluster.prng.split(), cluster.sightings, timeline, this::judge, () -> true);
+                cluster.time,
+                cluster.prng.split(),
+                cluster.sightings,
+                timeline,
+                this::judge,
+                () -> true,
+                cluster::wallMillis);
         this.outages = new Outages(checker.bucket(), cluster.time, cluster.nodes.size(), cluster.prng.split());
         cluster.nodes.forEach(node -> node.archiveInto(checker.bucket()));
         tiers = cluster.oneIn(2);
@@ -113,9 +119,11 @@ final class OperatorArchive {
         String objects =
                 BucketShelf.nameOf(cluster.registry().orElseThrow().archive().getFolder())
                         + source.partition().groupId() + "/";
+        // After a time off, the nodes doubt their clocks for long, and let nothing expire.
+        boolean expires = !tiers && cluster.runMillis() == cluster.time.nowMillis();
         cluster.await(
                 "the deletion of " + objects,
-                () -> tiers || checker.bucket().direct().list(objects, "").isEmpty());
+                () -> !expires || checker.bucket().direct().list(objects, "").isEmpty());
         restoring.check();
     }
 

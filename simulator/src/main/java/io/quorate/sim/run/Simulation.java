@@ -204,7 +204,7 @@ public final class Simulation {
                 : Optional.empty();
         users.ifPresent(workload::add);
         archive = scenario.hasArchive()
-                ? Optional.of(new ArchivedRun(scenario, nodes, workload, clients, timeline, archivePrng))
+                ? Optional.of(new ArchivedRun(scenario, options, nodes, workload, clients, timeline, archivePrng))
                 : Optional.empty();
         archive.ifPresent(workload::add);
         table = scenario.hasCompaction()

@@ -71,7 +71,8 @@ public final class TransactionClients implements Workload.Addition {
         TransactionSettings usual = TransactionSettings.DEFAULT;
         TransactionSettings settings = new TransactionSettings(
                 1 + prng.nextInt(2),
-                prng.nextInt(8) == 0 ? 2 : usual.maxNames(),
+                // A restore replays the coordinators with the usual limits.
+                prng.nextInt(8) == 0 && nodes.get(0).bucket().isEmpty() ? 2 : usual.maxNames(),
                 usual.maxParticipants(),
                 prng.nextInt(4) == 0 ? 500 : NEVER_MILLIS,
                 // An inquiry would hide an end that is lost.
