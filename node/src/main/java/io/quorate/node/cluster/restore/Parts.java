@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.restore;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.CommandCodec;
@@ -140,6 +141,8 @@ abstract class Parts implements LogCut.Reader {
 
         private final List<Input> inputsAhead = new ArrayList<>();
 
+        private long term;
+
         OfGroups(LogCut cut) {
             super(cut);
         }
@@ -153,6 +156,7 @@ abstract class Parts implements LogCut.Reader {
         public void restore(GroupSnapshot snapshot) {
             GroupStateMachine machine = new GroupStateMachine((entry, results) -> {});
             machine.restore(snapshot);
+            term = snapshot.last().term();
             machine.groups().forEach(group -> group.staged()
                     .forEach((partition, all) -> all.forEach(staged -> {
                         add(staged.transaction(), 0);
@@ -162,6 +166,11 @@ abstract class Parts implements LogCut.Reader {
 
         @Override
         public void apply(LogEntry entry, boolean isAhead) {
+            if (!isAhead && Breaks.lieBetween(term, entry.term())) {
+                // The break may have lost those inputs. Later records with their offsets are no causes.
+                keptInputs.clear();
+            }
+            term = entry.term();
             for (Command command : CommandCodec.commandsOf(entry)) {
                 if (command instanceof Command.End end) {
                     end(end.end(), entry.index(), isAhead);
