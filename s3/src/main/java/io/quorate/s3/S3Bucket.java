@@ -3,6 +3,7 @@ package io.quorate.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.internal.v1.Entry;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.config.ArchiveConfig;
 import io.quorate.node.replication.base.Shelf;
@@ -120,6 +121,13 @@ final class S3Bucket implements Bucket {
             page.contents().forEach(object -> found.put(object.key(), object.size()));
             page.commonPrefixes().forEach(child -> found.put(child.prefix(), 0L));
             next = page.nextContinuationToken();
+            if (Boolean.TRUE.equals(page.isTruncated()) && (next == null || next.isEmpty())) {
+                throw new BucketException(
+                        ArchiveTrouble.Kind.ABSENT,
+                        folder,
+                        "cannot list: the store has cut the list short, and does not say where it goes on",
+                        null);
+            }
         } while (next != null && !next.isEmpty());
         if (after.isEmpty()) {
             for (MultipartUpload upload : requests.send(path, "cannot list the uploads", s3 -> uploads(s3, path))) {

@@ -135,7 +135,7 @@ public record TopicSetting<T>(
             false,
             Right.ALTER,
             Feature.TOPIC_SETTINGS,
-            "Whether old records are kept only in the archive. A change to `true` also sets `tiering`. After a change to"
+            "Whether old records are kept only in the archive. With an archive, a change to `true` also sets `tiering`. After a change to"
                     + " `false`, the replicas fetch the records back.");
 
     /** Releases without an archive stored {@link #REMOTE_STORAGE_ENABLE}, so that value alone must never start tiering. */

@@ -14,6 +14,7 @@ import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.restore.Folder;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.testing.MemoryBucket;
 import io.quorate.raft.log.LogEntry;
 import java.util.ArrayList;
@@ -252,6 +253,25 @@ class ArchiveTest {
         odd.start();
 
         assertNoReceiptFollows();
+        assertEquals(Set.of(), odd.bucket.objects.keySet());
+    }
+
+    @Test
+    @DisplayName("keeps its folder while only the registry's leader has another bucket")
+    void otherBucketOfLeader() {
+        long folder = archived.state().getFolder();
+        VirtualNode odd = cluster.node(1);
+        odd.kill();
+        odd.bucket = new MemoryBucket("memory://second");
+        odd.start();
+        cluster.poll("the odd node to lead", () -> {
+            Replica registry = cluster.metadataLeader().sources().metadata().replica();
+            registry.handOver(odd.id());
+            return registry.core().self().equals(odd.id());
+        });
+
+        assertNoReceiptFollows();
+        assertEquals(folder, archived.state().getFolder());
         assertEquals(Set.of(), odd.bucket.objects.keySet());
     }
 

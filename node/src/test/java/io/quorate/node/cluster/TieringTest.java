@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.ClusterChange;
-import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.CompactionStatus.Obstacle;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
@@ -252,20 +251,24 @@ class TieringTest {
     }
 
     @Test
-    @DisplayName("is refused without an archive, where the setting may still be false")
+    @DisplayName("does not start without an archive: Kafka's setting is only stored, and the switch is refused")
     void needsArchive() {
         cluster = CompactedTopic.startCluster(1);
-        topic = new CompactedTopic(cluster, TopicSettings.DEFAULT.with(TopicSetting.REMOTE_STORAGE_ENABLE, false));
+        topic = new CompactedTopic(cluster, TopicSettings.DEFAULT);
+        TopicSettings asked = TopicSettings.DEFAULT.with(TopicSetting.REMOTE_STORAGE_ENABLE, true);
 
+        assertFalse(cluster.alter(TABLE.topic(), asked.asChange(), 0)
+                .value()
+                .settings()
+                .isTiered());
         assertEquals(
-                "setting \"remote.storage.enable\" = \"true\" needs an archive; set archive.url on all nodes",
-                cluster.alter(TABLE.topic(), EAGER.asChange(), 0).refusal().message());
-        assertEquals(
-                Reason.INVALID_ARGUMENT,
-                cluster.<ClusterView.TopicView>askMetadataLeader(
-                                "a topic", (leader, answer) -> leader.api().createTopic("new", 1, 1, EAGER, answer))
+                "setting \"tiering\" = \"on\" needs an archive; set archive.url on all nodes",
+                cluster.alter(
+                                TABLE.topic(),
+                                asked.with(TopicSetting.TIERING, "on").asChange(),
+                                0)
                         .refusal()
-                        .reason());
+                        .message());
     }
 
     @Test

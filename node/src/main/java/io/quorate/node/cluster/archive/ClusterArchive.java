@@ -2,7 +2,6 @@
 package io.quorate.node.cluster.archive;
 
 import io.quorate.internal.v1.ArchivedIndex;
-import io.quorate.internal.v1.Vouch;
 import io.quorate.internal.v1.VouchRequest;
 import io.quorate.internal.v1.VouchResponse;
 import io.quorate.node.api.ArchiveTrouble;
@@ -178,26 +177,25 @@ public final class ClusterArchive {
         stopped = true;
     }
 
-    /** @param then gets no vouches if the node does not answer */
-    void ask(NodeId node, VouchRequest request, Consumer<List<Vouch>> then) {
+    /** @param then gets an empty response if the node does not answer */
+    void ask(NodeId node, VouchRequest request, Consumer<VouchResponse> then) {
         questions.askWhileConnected(
                 node,
                 VOUCH.question(request),
-                result -> result.ifOkOrElse(
-                        answer -> then.accept(answer.getVouchesList()), unanswered -> then.accept(List.of())));
+                result -> result.ifOkOrElse(then, unanswered -> then.accept(VouchResponse.getDefaultInstance())));
     }
 
     private VouchResponse vouch(VouchRequest request) {
+        VouchResponse.Builder response =
+                VouchResponse.newBuilder().setUrl(local.setup().bucket().url());
         if (request.getReceipt().isEmpty()) {
             checkedFolder = 0;
         } else if (request.getFolder() == checkedFolder && request.getReceipt().equals(checkedReceipt)) {
-            return VouchResponse.newBuilder()
-                    .addAllVouches(local.vouch(request.getWantedList()))
-                    .build();
+            response.addAllVouches(local.vouch(request.getWantedList()));
         } else if (!isChecking && !stopped) {
             check(request.getFolder(), request.getReceipt());
         }
-        return VouchResponse.getDefaultInstance();
+        return response.build();
     }
 
     private void check(long folder, String receipt) {

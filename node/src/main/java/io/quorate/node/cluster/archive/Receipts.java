@@ -5,10 +5,12 @@ import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchiveRound;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.VouchRequest;
+import io.quorate.internal.v1.VouchResponse;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.NodeEvent;
+import io.quorate.node.cluster.coordinator.runtime.Gather;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.replication.archive.Archive;
@@ -205,9 +207,9 @@ final class Receipts {
         Rounds asking = rounds;
         requests.forEach((leader, request) -> {
             asked.add(leader);
-            node.ask(leader, request.build(), vouches -> {
+            node.ask(leader, request.build(), response -> {
                 asked.remove(leader);
-                if (vouches.stream().filter(asking::hear).count() > 0) {
+                if (response.getVouchesList().stream().filter(asking::hear).count() > 0) {
                     soon();
                 }
             });
@@ -264,20 +266,52 @@ final class Receipts {
 
     private void onReceiptMissing(Receipt receipt) {
         claim = Claim.NONE;
-        if (state().getUrl().equals(setup.bucket().url())) {
-            fail(new BucketException(
-                    ArchiveTrouble.Kind.MISSING,
-                    shelf().keyOf(receipt.name()),
-                    "is gone, so the archive was emptied or is not mounted; bring it back, or set another archive.url to begin anew",
-                    null));
+        String url = setup.bucket().url();
+        if (state().getUrl().equals(url)) {
+            lacks(
+                    receipt,
+                    "is gone, so the archive was emptied or is not mounted; bring it back, or set another archive.url to begin anew");
+        } else if (metadata.registry().topics().values().stream()
+                .anyMatch(topic -> topic.settings().isTiered())) {
+            lacks(
+                    receipt,
+                    "is not there, and tiered topics have records in " + state().getUrl()
+                            + "; copy all its objects here, or go back to that archive.url");
         } else {
-            // The vouches so far are for the old bucket.
-            flushes.forEach(flush -> context.loop().execute(() -> flush.then().accept(false)));
-            flushes.clear();
-            receiptedRound = 0;
-            rounds = new Rounds(metadata.registry(), context, term);
-            commit(MetadataStateMachine.withoutFolder(state()).toBuilder(), this::succeed);
+            // One node with a mistyped URL must not give up the folder.
+            List<NodeId> members = List.copyOf(metadata.members());
+            VouchRequest request = request().setReceipt(receipt.name()).build();
+            Gather.<NodeId, VouchResponse>all(
+                    members, (member, answer) -> node.ask(member, request, answer), answers -> {
+                        if (!isOver()
+                                && 2
+                                                * answers.stream()
+                                                        .filter(answer ->
+                                                                answer.getUrl().equals(url))
+                                                        .count()
+                                        > members.size()) {
+                            beginAnew();
+                        } else {
+                            lacks(
+                                    receipt,
+                                    "is not there, and most nodes have another archive.url or do not answer; the archive is in "
+                                            + state().getUrl());
+                        }
+                    });
         }
+    }
+
+    private void lacks(Receipt receipt, String why) {
+        fail(new BucketException(ArchiveTrouble.Kind.MISSING, shelf().keyOf(receipt.name()), why, null));
+    }
+
+    private void beginAnew() {
+        // The vouches so far are for the old bucket.
+        flushes.forEach(flush -> context.loop().execute(() -> flush.then().accept(false)));
+        flushes.clear();
+        receiptedRound = 0;
+        rounds = new Rounds(metadata.registry(), context, term);
+        commit(MetadataStateMachine.withoutFolder(state()).toBuilder(), this::succeed);
     }
 
     private void write(Rounds.Finished finished) {

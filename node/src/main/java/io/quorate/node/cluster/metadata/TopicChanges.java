@@ -278,18 +278,16 @@ public final class TopicChanges {
                         : EnoughNodes.forRequest(copies, reconciler.holders().size()));
     }
 
-    /** Below the archive's feature level, {@code remote.storage.enable} is only stored. */
+    /** Without an archive, {@code remote.storage.enable} is only stored. Released programs set it, and must not fail. */
     private TopicSettings.Change completed(TopicSettings.Change change, TopicSettings before) {
-        return registry.features().isOn(Feature.ARCHIVE) ? change.withTiering(before) : change;
+        return hasArchive && registry.features().isOn(Feature.ARCHIVE) ? change.withTiering(before) : change;
     }
 
     private Optional<Refusal> whyNotTiered(TopicSettings.Change change, TopicSettings before) {
         TopicSettings after = completed(change, before).applyTo(before);
         return after.isTiered() && !before.isTiered() && !hasArchive
                 ? Optional.of(SettingType.refusal(
-                        TopicSetting.REMOTE_STORAGE_ENABLE.name(),
-                        "true",
-                        "needs an archive; set archive.url on all nodes"))
+                        TopicSetting.TIERING.name(), "on", "needs an archive; set archive.url on all nodes"))
                 : after.whyLocalExceedsTotal();
     }
 
