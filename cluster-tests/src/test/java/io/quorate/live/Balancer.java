@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A TCP load balancer on loopback. It gives each connection to the next of its nodes, whether that is up or not. */
@@ -20,6 +21,7 @@ final class Balancer implements AutoCloseable {
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final AtomicLong bytes = new AtomicLong();
     private boolean stalled;
+    private volatile int delayMillis;
 
     Balancer(List<String> nodes) throws IOException {
         threads.execute(() -> {
@@ -48,6 +50,11 @@ final class Balancer implements AutoCloseable {
         notifyAll();
     }
 
+    /** Holds back the first bytes of each answer. That is a longer round trip, if requests and answers take turns. */
+    void delayAnswers(int millis) {
+        delayMillis = millis;
+    }
+
     private synchronized void awaitFlow() throws InterruptedException {
         while (stalled) {
             wait();
@@ -65,20 +72,26 @@ final class Balancer implements AutoCloseable {
                 int number = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
                 node.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), number));
             } finally {
-                threads.execute(() -> copy(client, node));
-                threads.execute(() -> copy(node, client));
+                AtomicBoolean isAsked = new AtomicBoolean();
+                threads.execute(() -> copy(client, node, () -> isAsked.set(true)));
+                threads.execute(() -> copy(node, client, () -> {
+                    if (isAsked.getAndSet(false)) {
+                        new Pace(1_000).await(delayMillis);
+                    }
+                }));
             }
         } catch (IOException closedOrDown) {
             drop(node);
         }
     }
 
-    private void copy(Socket from, Socket to) {
+    private void copy(Socket from, Socket to, Runnable onBytes) {
         try (from;
                 to) {
             to.setTcpNoDelay(true);
             byte[] buffer = new byte[64 << 10];
             for (int read; (read = from.getInputStream().read(buffer)) >= 0; ) {
+                onBytes.run();
                 awaitFlow();
                 bytes.addAndGet(read);
                 to.getOutputStream().write(buffer, 0, read);

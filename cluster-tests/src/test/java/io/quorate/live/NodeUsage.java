@@ -66,6 +66,13 @@ final class NodeUsage {
         return Long.parseLong(live.group(1));
     }
 
+    /** The most resident memory that the process has ever had. */
+    static long peakResidentBytes(LiveCluster.Node node) throws IOException {
+        String status =
+                Files.readString(Path.of("/proc", Long.toString(node.process().pid()), "status"));
+        return Long.parseLong(status.replaceFirst("(?s).*VmHWM:\\s+(\\d+) kB.*", "$1")) << 10;
+    }
+
     /** The allocated blocks of the data directory. */
     static long diskBytes(LiveCluster.Node node) throws IOException, InterruptedException {
         return Long.parseLong(outputOf("du", "-sk", node.data().toString()).split("\t", 2)[0]) << 10;
