@@ -54,6 +54,10 @@ final class LogCut {
     private long index;
     private long visitedIndex;
     private long stampMillis;
+
+    /** The latest stamp of a wrong clock within the receipt's entries. The causes after those are near it. */
+    private long wrongMillis;
+
     private boolean isAhead;
 
     /** By index, for the cut and each entry to which it may move. */
@@ -100,10 +104,10 @@ final class LogCut {
         ArchivedLog log = vouched.filter(end -> end.getIndex() > 0)
                 .map(end -> all.inHistoryOf(end.getTerm()))
                 .orElseGet(all::inLastHistory);
-        ArchiveManifest near = log.manifestNear(atMillis);
+        ArchiveManifest near = manifestNear(log);
         index = near.base().lastEntry().index();
         // The snapshot would hide effects whose causes lie after the time.
-        ArchiveManifest start = reader.map(any -> log.manifestNear(atMillis - NEAR_MILLIS))
+        ArchiveManifest start = reader.map(any -> log.manifestNear(atMillis - NEAR_MILLIS, index))
                 .filter(earlier -> log.reachFrom(earlier.snapshotIndex()) >= index)
                 .orElse(near);
         nextOffsets.put(start.snapshotIndex(), start.snapshotOffset());
@@ -134,6 +138,16 @@ final class LogCut {
                 : "bring back the missing or damaged objects, which `quorate archive verify` names";
     }
 
+    /** By a clock that is behind, even a manifest beyond the receipt was made in time. Its causes may not be archived. */
+    private ArchiveManifest manifestNear(ArchivedLog log) {
+        ArchiveManifest near = log.manifestNear(atMillis);
+        long lastIndex = near.base().lastEntry().index();
+        return vouched.filter(end -> end.getIndex() < lastIndex && atMillis <= latestMillis)
+                .map(end -> log.manifestNear(atMillis, end.getIndex()))
+                .filter(earlier -> log.reachFrom(earlier.snapshotIndex()) >= lastIndex)
+                .orElse(near);
+    }
+
     private boolean visit(LogEntry entry, Optional<Reader> reader) {
         visitedIndex = entry.index();
         boolean isVouched = entry.index() <= vouched.map(ArchivedEnd::getIndex).orElse(0L);
@@ -148,10 +162,13 @@ final class LogCut {
         // An entry that Raft has added, or that a wrong clock has stamped, counts as appended with the one before.
         boolean isStamped = entry.timestampMillis() > 0 && !(isVouched && entry.timestampMillis() > latestMillis);
         stampMillis = isStamped ? entry.timestampMillis() : stampMillis;
-        if (entry.timestampMillis() > 0 && stampMillis <= atMillis) {
+        wrongMillis = isStamped ? wrongMillis : Math.max(wrongMillis, entry.timestampMillis());
+        // An entry beyond the receipt was not acknowledged by its time, whatever the clock of its leader has told.
+        boolean isLater = stampMillis > atMillis || (vouched.isPresent() && !isVouched && atMillis <= latestMillis);
+        if (entry.timestampMillis() > 0 && !isLater) {
             keep(entry.index());
         }
-        isAhead |= entry.index() > index && stampMillis > atMillis;
+        isAhead |= entry.index() > index && isLater;
         if (!isAhead) {
             nextOffsets.clear();
         }
@@ -160,7 +177,8 @@ final class LogCut {
         }
         reader.ifPresent(found -> found.apply(entry, isAhead));
         return entry.index() < index
-                || stampMillis - atMillis <= (isVouched ? ClusterClock.FUTURE_MILLIS : NEAR_MILLIS);
+                || stampMillis - Math.max(atMillis, wrongMillis)
+                        <= (isVouched ? ClusterClock.FUTURE_MILLIS : NEAR_MILLIS);
     }
 
     GroupCut result() {

@@ -127,7 +127,12 @@ public final class ArchivedLog {
 
     /** About the highest manifest that was made by this time. The times come from several clocks, so it is a place to begin reading. */
     public ArchiveManifest manifestNear(long millis) {
-        long highest = highestIndex();
+        return manifestNear(millis, Long.MAX_VALUE);
+    }
+
+    /** Like {@link #manifestNear(long)}, among those whose last entry is no later than this. */
+    public ArchiveManifest manifestNear(long millis, long lastIndex) {
+        long highest = Math.min(lastIndex, highestIndex());
         List<Item> manifests = manifests().stream()
                 .filter(item -> item.at().lastIndex() <= highest)
                 .toList();
