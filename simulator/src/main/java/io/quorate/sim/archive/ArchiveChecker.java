@@ -362,6 +362,10 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         }
         if (areClocksRight.getAsBoolean()) {
             checkTransactions(point, logs);
+            // An offset that is staged behind an open transaction moves the cuts to the end of that.
+            if (logs.values().stream().noneMatch(log -> log.hasTransactionLongerThan(SKEW_MILLIS))) {
+                logs.forEach((name, log) -> checkNothingLater(name, log, point.millis()));
+            }
         }
         require(
                 logs.size() == 1 + point.registry().allPartitions().size(),
@@ -399,6 +403,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 name,
                 log.lastIndex(),
                 needed);
+    }
+
+    private static void checkNothingLater(GroupName name, TrueLog log, long atMillis) {
         long latestMillis =
                 log.entries().stream().mapToLong(LogEntry::timestampMillis).reduce(0, Math::max);
         require(

@@ -49,7 +49,8 @@ public final class CompactedTopic implements Workload.FirstTopic {
         minLagMillis = prng.nextInt(12) == 0 ? HOUR_MILLIS : pick(0, 0, 0, 300);
         maxLagMillis = Math.max(minLagMillis, prng.nextInt(3) == 0 ? pick(500L, 1_500L) : Long.MAX_VALUE);
         deleteRetentionMillis = pick(0L, 0L, 100L, 100L, 500L, HOUR_MILLIS);
-        boolean beginsOn = prng.nextInt(5) > 0;
+        // While compaction is off, tiering makes packs without an index of keys.
+        boolean beginsOn = prng.nextInt(5) > (nodes.get(0).bucket().isPresent() ? 2 : 0);
         setting = new CompactionSwitch(beginsOn, !beginsOn || prng.nextInt(4) == 0, clients, prng.split(), beforeOff);
         settings = clients.topicSettings()
                 .with(TopicSetting.CLEANUP_POLICY, pick("compact", "compact", "compact,delete"))
