@@ -965,7 +965,7 @@ class ClientServicesTest {
                                     .build(),
                     "ListEvents", ListEventsRequest.newBuilder().setTopic("t").build());
             // Changes go to the metadata leader, which need not ask another node.
-            Set<String> changes = Set.of("CreateTopic", "AlterTopic", "DeleteTopic", "ChangeCluster");
+            Set<String> changes = Set.of("CreateTopic", "AlterTopic", "DeleteTopic", "RestoreTopic", "ChangeCluster");
 
             List<String> asked = new ArrayList<>();
             AnyCall.methods()
