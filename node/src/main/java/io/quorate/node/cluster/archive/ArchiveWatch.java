@@ -133,6 +133,9 @@ public final class ArchiveWatch {
             older = newer;
             newer = space;
         }
+        if (context.disk().space().isFull()) {
+            return OptionalLong.of(0);
+        }
         long span = space.atMillis() - older.atMillis();
         long fall = older.freeBytes() - space.freeBytes();
         double room = Math.max(0, space.freeBytes() - context.disk().space().requiredBytes());

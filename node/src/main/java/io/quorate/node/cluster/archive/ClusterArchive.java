@@ -120,7 +120,7 @@ public final class ClusterArchive {
 
     private Optional<ArchiveTrouble> troubleOfReaders() {
         return metadata.replica().context().archive().flatMap(access -> access.cache()
-                .trouble());
+                .trouble(metadata.replica().context().time().millis()));
     }
 
     /** The groups for which the next receipt waits. Only the registry's leader knows them. */

@@ -188,8 +188,10 @@ public record ArchiveDiagnosis(
         String fall = byNode.entrySet().stream()
                 .filter(node -> node.getValue().hasFullInMs())
                 .min(Comparator.comparingLong(node -> node.getValue().getFullInMs()))
-                .map(node -> "at the present rate, the disk of node " + node.getKey() + " is full in "
-                        + TimeSpan.age(node.getValue().getFullInMs()))
+                .map(node -> node.getValue().getFullInMs() == 0
+                        ? "the disk of node " + node.getKey() + " is full"
+                        : "at the present rate, the disk of node " + node.getKey() + " is full in "
+                                + TimeSpan.age(node.getValue().getFullInMs()))
                 .orElse("no disk is known to fill up");
         findings.add(
                 Cause.ARCHIVE_FILLS_DISKS,

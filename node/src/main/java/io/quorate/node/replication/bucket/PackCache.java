@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.bucket;
 
+import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.seam.Clock;
 import java.nio.ByteBuffer;
@@ -55,7 +56,8 @@ public final class PackCache {
     private final Map<Span, Part> pages = new LinkedHashMap<>(PAGES, 1, true);
     private final Map<String, Failure> failedObjects = new LinkedHashMap<>();
     private long failures;
-    private Optional<ArchiveTrouble> trouble = Optional.empty();
+    private Optional<StorageException> lastFault = Optional.empty();
+    private long firstFaultNanos;
     private long troubleNanos;
     private long warnedNanos;
 
@@ -109,8 +111,16 @@ public final class PackCache {
     }
 
     /** The last failure of a read, for five minutes. */
-    public synchronized Optional<ArchiveTrouble> trouble() {
-        return trouble.filter(last -> millisSince(troubleNanos) < TROUBLE_MILLIS);
+    public synchronized Optional<ArchiveTrouble> trouble(long nowMillis) {
+        return recentFault()
+                .map(fault -> new ArchiveTrouble(
+                        BucketException.kindOf(fault),
+                        "a read of old records: " + fault.getMessage(),
+                        nowMillis - millisSince(firstFaultNanos)));
+    }
+
+    private Optional<StorageException> recentFault() {
+        return lastFault.filter(last -> millisSince(troubleNanos) < TROUBLE_MILLIS);
     }
 
     private long millisSince(long nanos) {
@@ -223,9 +233,8 @@ public final class PackCache {
         pages.keySet().removeIf(span -> span.key().equals(key));
         failedObjects.put(key, new Failure(fault, clock.nanoTime()));
         failures++;
-        long sinceMillis = trouble().map(ArchiveTrouble::sinceMillis).orElse(clock.currentTimeMillis());
-        trouble = Optional.of(new ArchiveTrouble(
-                BucketException.kindOf(fault), "a read of old records: " + fault.getMessage(), sinceMillis));
+        firstFaultNanos = recentFault().isPresent() ? firstFaultNanos : clock.nanoTime();
+        lastFault = Optional.of(fault);
         troubleNanos = clock.nanoTime();
         if (failures == 1 || millisSince(warnedNanos) >= WARNING_PAUSE_MILLIS) {
             warnedNanos = troubleNanos;

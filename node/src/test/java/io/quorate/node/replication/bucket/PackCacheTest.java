@@ -123,8 +123,8 @@ class PackCacheTest {
         ColdPacks.readChunk(base, 0, CHUNK);
 
         assertEquals(1, cache.failures());
-        assertEquals(ArchiveTrouble.Kind.DAMAGED, cache.trouble().orElseThrow().kind());
+        assertEquals(ArchiveTrouble.Kind.DAMAGED, cache.trouble(0).orElseThrow().kind());
         millis += 300_000;
-        assertEquals(Optional.empty(), cache.trouble());
+        assertEquals(Optional.empty(), cache.trouble(0));
     }
 }
