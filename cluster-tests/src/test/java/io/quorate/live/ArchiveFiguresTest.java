@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -165,7 +166,8 @@ class ArchiveFiguresTest {
         Await.slowly("the records have left the disks", Duration.ofMinutes(10), () -> {
             long fetched = cluster.sum(FETCHED);
             read(client, "cold", coldRecords - 1, 1, new Pace(0), new AtomicBoolean());
-            return cluster.sum(FETCHED) > fetched;
+            // The nodes also fetch small objects for themselves.
+            return cluster.sum(FETCHED) - fetched >= NumberedBulk.VALUE_BYTES;
         });
         relay.delayAnswers(DELAY_MILLIS);
 
@@ -179,7 +181,8 @@ class ArchiveFiguresTest {
             double bytes = (double) READ_RECORDS * NumberedBulk.VALUE_BYTES;
             note("cold read, MB/s (aim: 100)", bytes / 1e6 / secondsSince(begin));
             note("cold read, ms to the first record (aim: 200)", 1e3 * first);
-            assertTrue(cluster.sum(FETCHED) - fetched > 0.8 * bytes, "the records have come from the bucket");
+            double share = (cluster.sum(FETCHED) - fetched) / bytes;
+            assertTrue(share > 0.8, "of the records only " + share + " have come from the bucket");
 
             double alone = p99Millis(calm);
             note("writer alone, p99 in ms", alone);
@@ -280,21 +283,20 @@ class ArchiveFiguresTest {
 
     /** Counts from one receipt to a later one. The first two may still have records of the turn before. */
     private void countCalls(String state, ArchivingCluster cluster, Runnable load) {
-        int receipts = 2;
-        awaitReceipts(2, cluster, load);
+        long fromMillis = awaitTwoReceipts(cluster, load);
         List<Long> before = calls(cluster);
-        awaitReceipts(receipts, cluster, load);
+        // A slow look at the metrics may miss a receipt, so their times tell their number.
+        long receipts = Math.round((awaitTwoReceipts(cluster, load) - fromMillis) / (double) INTERVAL_MILLIS);
         noteCalls("calls per hour, " + state, before, calls(cluster), (double) RECEIPTS_PER_HOUR / receipts);
     }
 
-    private static void awaitReceipts(int count, ArchivingCluster cluster, Runnable load) {
-        for (int seen = 0; seen < count; seen++) {
-            long last = cluster.archivedUntilMillis();
-            Await.until("the next receipt is written", Duration.ofMinutes(3), () -> {
-                load.run();
-                return cluster.archivedUntilMillis() > last;
-            });
-        }
+    /** Returns the time of the second. */
+    private static long awaitTwoReceipts(ArchivingCluster cluster, Runnable load) {
+        long goal = cluster.archivedUntilMillis() + 3L * INTERVAL_MILLIS / 2;
+        return Await.value("two more receipts are written", Duration.ofMinutes(3), () -> {
+            load.run();
+            return Optional.of(cluster.archivedUntilMillis()).filter(millis -> millis > goal);
+        });
     }
 
     private static List<Long> calls(ArchivingCluster cluster) {
