@@ -3,8 +3,10 @@ package io.quorate.sim.archive;
 
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Prng;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.check.GroupOracle;
+import io.quorate.sim.machine.MachineDisk;
 import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.Plot;
@@ -181,11 +183,18 @@ public final class ArchivedRun implements Workload.Addition {
         return clients.checker().replicas(group.groupId()).stream()
                 .filter(member -> group.lowWatermark() > 0)
                 .filter(member -> {
-                    long firstIndex =
-                            nodes.get(MemberId.node(member).value() - 1).disk().firstIndex(group.groupId());
+                    MachineDisk disk =
+                            nodes.get(MemberId.node(member).value() - 1).disk();
+                    long firstIndex = disk.firstIndex(group.groupId());
+                    long firstKept = group.records().stream()
+                            .filter(entry -> entry.nextOffset() > group.lowWatermark())
+                            .mapToLong(LogEntry::index)
+                            .findFirst()
+                            .orElse(Long.MAX_VALUE);
+                    // A busy replica skips snapshots, and their segments go only with a later one.
+                    long deletable = disk.snapshotBefore(group.groupId(), firstKept);
                     return group.records().stream()
-                                    .filter(entry ->
-                                            entry.index() >= firstIndex && entry.nextOffset() <= group.lowWatermark())
+                                    .filter(entry -> entry.index() >= firstIndex && entry.index() <= deletable)
                                     .mapToLong(entry -> entry.payload().size())
                                     .sum()
                             > slackBytes;

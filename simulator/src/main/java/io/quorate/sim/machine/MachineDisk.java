@@ -427,6 +427,11 @@ public final class MachineDisk {
                 indexesOf(SNAPSHOT, groupId).max().orElse(0) + 1);
     }
 
+    /** The last index of the newest snapshot that ends before this index; 0 if there is none. */
+    public long snapshotBefore(long groupId, long index) {
+        return indexesOf(SNAPSHOT, groupId).filter(last -> last < index).max().orElse(0);
+    }
+
     private LongStream indexesOf(Pattern files, long groupId) {
         return current.list(DATA_DIRECTORY.resolve("groups").resolve(Long.toString(groupId))).stream()
                 .filter(files.asMatchPredicate())
