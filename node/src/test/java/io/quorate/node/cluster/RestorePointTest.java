@@ -135,7 +135,7 @@ class RestorePointTest {
             copier.write(right, "k=" + i);
             group.stage(copier, input, i).value();
             copier.commit();
-            cluster.run(i % 3 * 150);
+            cluster.run(i % 3 * 150L);
         }
         long toMillis = cluster.currentTimeMillis() + 100;
         cluster.run(100);
