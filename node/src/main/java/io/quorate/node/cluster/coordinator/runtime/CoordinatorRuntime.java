@@ -259,6 +259,8 @@ public final class CoordinatorRuntime<S extends CoordinatorType.Service<?, ?>> {
     private Result<Boolean> notCreated(Refusal why) {
         return switch (why.reason()) {
             case TOPIC_EXISTS, LEADERSHIP_LOST -> new Result.Ok<>(false);
+            // A node left after the replicas were counted. The next attempt counts again.
+            case NOT_ENOUGH_NODES -> Attempts.later(why.message());
             case INVALID_ARGUMENT, CHANGE_REFUSED ->
                 new Result.Refused<>(Refusal.of(
                         Reason.LIMIT_REACHED,
