@@ -47,7 +47,12 @@ final class Rebase {
         long floor = archived.base().floor();
         return replica.store().firstIndex() > archived.snapshotIndex() + 1
                 || held.floor() > floor
-                || (isCompacted && held.floor() == floor && !keptNames(held).equals(keptNames(archived.base())));
+                || (isCompacted && held.floor() == floor && differs(held, archived.base()));
+    }
+
+    /** The last step of a sweep may change no pack. */
+    private boolean differs(Manifest held, Manifest archived) {
+        return held.sweptOffset() > archived.sweptOffset() || !keptNames(held).equals(keptNames(archived));
     }
 
     private List<String> keptNames(Manifest manifest) {
