@@ -61,6 +61,10 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     private final Sightings sightings;
     private final Consumer<Runnable> judge;
     private final BooleanSupplier areClocksRight;
+
+    /** How much further a fast monotonic clock may carry the time of a node ahead. */
+    private final LongSupplier leadMillis;
+
     private final LongSupplier latestClock;
     private final SimulatedBucket bucket;
     private final RestoreChecker restores;
@@ -102,12 +106,14 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             Timeline timeline,
             Consumer<Runnable> judge,
             BooleanSupplier areClocksRight,
+            LongSupplier leadMillis,
             LongSupplier latestClock) {
         this.time = time;
         this.prng = prng;
         this.sightings = sightings;
         this.judge = judge;
         this.areClocksRight = areClocksRight;
+        this.leadMillis = leadMillis;
         this.latestClock = latestClock;
         this.restores = new RestoreChecker(sightings);
         this.bucket = new SimulatedBucket(time, prng.split(), sightings, timeline, this);
@@ -241,7 +247,8 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     @Override
     public void onDeleted(String key) {
         hasDeleted = true;
-        keptFromMillis = Math.max(keptFromMillis, latestClock.getAsLong() - bucket.keepMillis() + EARLY_MILLIS);
+        keptFromMillis = Math.max(
+                keptFromMillis, latestClock.getAsLong() - bucket.keepMillis() + EARLY_MILLIS + leadMillis.getAsLong());
         onChanged(key);
     }
 
@@ -391,7 +398,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     private void checkTime(GroupName name, TrueLog log, AppliedEntries applied, long atMillis) {
         EntryId needed = applied.last(each -> each.entry().timestampMillis() > 0
                 && each.millis()
-                        < atMillis - (each.entry().timestampMillis() <= atMillis ? EARLY_MILLIS : SKEW_MILLIS));
+                        < atMillis
+                                - (each.entry().timestampMillis() <= atMillis ? EARLY_MILLIS : SKEW_MILLIS)
+                                - leadMillis.getAsLong());
         // A later break of the group may have given the entry up.
         require(
                 log.has(needed)

@@ -75,6 +75,7 @@ public final class ArchivedRun implements Workload.Addition {
                 timeline,
                 clients.verdict()::judge,
                 () -> areRight(nodes),
+                () -> leadMillis(nodes),
                 () -> nodes.stream()
                         .mapToLong(node -> node.clock().currentTimeMillis())
                         .reduce(0, Math::max));
@@ -96,6 +97,16 @@ public final class ArchivedRun implements Workload.Addition {
 
     private static boolean areRight(List<SimulatedNode> nodes) {
         return nodes.stream().allMatch(node -> node.clock().isRight());
+    }
+
+    /**
+     * A node carries a peer's reading forward by its own monotonic clock for up to 11 s. It lets its time lag 500 ms behind
+     * that estimate, and the checker's bounds allow for another 250 ms.
+     */
+    private static long leadMillis(List<SimulatedNode> nodes) {
+        return nodes.stream()
+                .mapToLong(node -> node.clock().largestGainMillis(11_000) - 750)
+                .reduce(0, Math::max);
     }
 
     /** The archive begins only once all nodes have been up. */

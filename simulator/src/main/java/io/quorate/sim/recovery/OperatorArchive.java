@@ -43,6 +43,7 @@ final class OperatorArchive {
                 timeline,
                 this::judge,
                 () -> true,
+                () -> 0,
                 cluster::wallMillis);
         this.outages = new Outages(checker.bucket(), cluster.time, cluster.nodes.size(), cluster.prng.split());
         cluster.nodes.forEach(node -> node.archiveInto(checker.bucket()));

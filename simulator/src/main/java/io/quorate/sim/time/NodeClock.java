@@ -23,6 +23,7 @@ public final class NodeClock implements Clock {
     private long wallClockErrorMillis;
     private int ratePermille;
     private int slowestPermille;
+    private int fastestPermille;
     private boolean wasWrong;
 
     /** @param ratePermille 1000: as fast as true time; 900: it loses 100 ms per second */
@@ -32,6 +33,7 @@ public final class NodeClock implements Clock {
         this.wallClockErrorMillis = wallClockErrorMillis;
         this.ratePermille = ratePermille;
         this.slowestPermille = ratePermille;
+        this.fastestPermille = ratePermille;
         this.wasWrong = isWrong();
     }
 
@@ -70,12 +72,18 @@ public final class NodeClock implements Clock {
         long now = nanoTime();
         ratePermille = permille;
         slowestPermille = Math.min(slowestPermille, permille);
+        fastestPermille = Math.max(fastestPermille, permille);
         originNanos += now - nanoTime();
     }
 
     /** The length of a true period by the monotonic clock, at its present rate. */
     public long measured(long trueMillis) {
         return trueMillis * ratePermille / 1000;
+    }
+
+    /** The most that the monotonic clock may have gained while it measured this many ms. */
+    public long largestGainMillis(long measuredMillis) {
+        return measuredMillis - measuredMillis * 1000 / Math.max(1000, fastestPermille);
     }
 
     /** The longest true period that the monotonic clock may have measured as this many ms. */
