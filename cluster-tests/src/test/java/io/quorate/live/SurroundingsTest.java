@@ -92,7 +92,7 @@ class SurroundingsTest {
     }
 
     private static List<Row> table() {
-        return Stream.of(listeners(), otherNames(), directories(), amounts(), files())
+        return Stream.of(listeners(), otherNames(), directories(), amounts(), files(), archive())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -317,6 +317,38 @@ class SurroundingsTest {
                 readOnly,
                 triedBy("node", "NodeConfigLoaderTest", "tooLarge")));
         return rows;
+    }
+
+    private static List<Row> archive() {
+        Cell noDirectory = new Trial(SurroundingsTrials::archiveComesLate)
+                .says("warning: .*unmounted: the directory does not exist; create or mount it");
+        Trial store = new Trial(SurroundingsTrials::keysComeLateForAbsentStore);
+        Cell noKeys = store.says("warning: .*cannot read .*late-keys.*renew the credentials");
+        Cell noStore = store.says("warning: .*Connection refused.*bring the store");
+        Cell directoryRefuses = triedBy("node", "DirectoryBucketTest", "kinds");
+        Cell storeRefuses = triedBy("s3", "S3BucketTest", "kinds");
+        return List.of(
+                new Row(
+                        "the archive's directory",
+                        List.of("archive.url"),
+                        noDirectory,
+                        noDirectory,
+                        directoryRefuses,
+                        directoryRefuses),
+                new Row(
+                        "the archive's store",
+                        List.of("archive.endpoint"),
+                        noStore,
+                        noStore,
+                        storeRefuses,
+                        storeRefuses),
+                new Row(
+                        "the archive's keys",
+                        List.of("archive.credentials_file"),
+                        noKeys,
+                        noKeys,
+                        NEVER_WRITTEN,
+                        NO_AMOUNT));
     }
 
     private static Row certificateFile(String key, Cell readOnly, Cell usedUp) {

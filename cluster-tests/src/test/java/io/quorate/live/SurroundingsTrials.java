@@ -114,6 +114,30 @@ final class SurroundingsTrials {
         return node.start().awaitReady().awaitLog(" is up: ").log();
     }
 
+    static String archiveComesLate(LoneNode node) throws IOException {
+        Path archive = node.file("unmounted");
+        node.set("archive.url", archive).set("archive.interval_ms", 100).start().awaitReady();
+        String trouble = node.awaitAnswer("unmounted: ", "cluster", "status");
+        Files.createDirectory(archive);
+        node.awaitAnswer("(?s)^(?!.*unmounted: ).*healthy", "cluster", "status");
+        return trouble;
+    }
+
+    /** Nothing listens at the store's address, so the status turns to the store when the keys have come. */
+    static String keysComeLateForAbsentStore(LoneNode node) throws IOException {
+        Path keys = node.file("late-keys");
+        node.set("archive.url", "s3://logs")
+                .set("archive.endpoint", "http://" + LoneNode.freeAddress())
+                .set("archive.credentials", "file")
+                .set("archive.credentials_file", keys)
+                .set("archive.interval_ms", 100)
+                .start()
+                .awaitReady();
+        String withoutKeys = node.awaitAnswer("late-keys", "cluster", "status");
+        Files.writeString(keys, "aws_access_key_id=a\naws_secret_access_key=b\n");
+        return withoutKeys + node.awaitAnswer("Connection refused", "cluster", "status");
+    }
+
     static String dataDirectoryIsReadOnly(LoneNode node) throws IOException {
         try (Tmpfs disk = Tmpfs.mount(node.file("data"), "ro")) {
             return node.set("data.dir", disk.path()).endsWith(5);
