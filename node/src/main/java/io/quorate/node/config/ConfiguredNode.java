@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a configuration says of the node and its cluster. It need not be complete.
+ * The node and its cluster, as a configuration names them. It need not be complete.
  *
  * @param nodeIds of {@code cluster.nodes}, this node first
  */

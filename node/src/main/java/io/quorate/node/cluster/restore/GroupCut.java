@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * What a restore gives one group: the base and the snapshot of a manifest, and the entries after that snapshot.
+ * The restored state of a group: the base and the snapshot of a manifest, and the entries after that snapshot.
  *
  * @param log lists only the objects near the cut
  * @param lastIndex the last entry to keep; 0 if the group starts empty

@@ -9,7 +9,7 @@ import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
 /**
- * What an operator asks of a {@link ClusterRestore}.
+ * The options of a {@link ClusterRestore}.
  *
  * @param source a cluster id or a folder in the archive; may be empty if that has only one cluster
  * @param at empty for the time of the last receipt

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * What a {@link ClusterRestore} gives one topic.
+ * One topic in a {@link ClusterRestore}.
  *
  * @param state with its places on the new nodes
  * @param formerReplicas its replication factor in the source
