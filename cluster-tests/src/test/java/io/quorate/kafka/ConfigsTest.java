@@ -136,7 +136,7 @@ class ConfigsTest {
         assertEquals(written, setOn(topic));
         ConfigEntry segment = describe(topic).get("segment.bytes");
         assertEquals(ConfigEntry.ConfigType.INT, segment.type());
-        assertTrue(segment.documentation().startsWith("In a compacted topic: "));
+        assertTrue(segment.documentation().startsWith("In a compacted or tiered topic: "));
         assertEquals(
                 List.of("DYNAMIC_TOPIC_CONFIG 52428800", "DEFAULT_CONFIG 1073741824"),
                 segment.synonyms().stream()
