@@ -99,7 +99,10 @@ class GrpcListsTest {
         row("DeleteOffsets topics", 1_000, "group: 'readers' topics: 'orders'");
         row("CreateTopic settings", 100, "topic: 'new' settings { key: 'retention.ms' value: '1000' }");
         row("AlterTopic settings", 100, "topic: 'orders' settings { key: 'retention.ms' value: '1000000' }");
-        row("RestoreTopic settings", 100, "topic: 'orders' new_name: 'copy' settings { key: 'retention.ms' value: '1000' }");
+        row(
+                "RestoreTopic settings",
+                100,
+                "topic: 'orders' new_name: 'copy' settings { key: 'retention.ms' value: '1000' }");
         row("ChangeCluster move_partition.node_ids", 9, "move_partition { topic: 'orders' node_ids: 1 }");
         row("ChangeCluster alter_settings.settings", 100, "alter_settings { dry_run: true }");
         row(

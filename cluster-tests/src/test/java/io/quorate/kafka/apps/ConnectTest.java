@@ -15,6 +15,7 @@ import io.quorate.kafka.clients.Seen;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
+import io.quorate.testkit.TestNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,9 +48,14 @@ class ConnectTest {
         worker = new ConnectWorker(cluster.kafkaAddress(), directory);
     }
 
+    /** Connect repeats a refused write of a task's status out of order, so a handover may leave a stopped task in the list. */
     @BeforeEach
-    void startKilledNode() {
+    void startKilledNodeAndAwaitHandover() {
         cluster.restore();
+        worker.awaitHealthy();
+        TestNode preferred =
+                new WatchedTopic(cluster, "connect-status").preferredLeaders().get(0);
+        worker.process.await("the preferred node leads", () -> cluster.leader("connect-status", 0) == preferred);
     }
 
     @AfterAll

@@ -92,7 +92,7 @@ final class ConnectWorker implements AutoCloseable {
                 () -> status(connector).getAsJsonArray("tasks").isEmpty());
     }
 
-    private void awaitHealthy() {
+    void awaitHealthy() {
         process.await("the worker is healthy", () -> send("GET", "/health", "").statusCode() == 200);
     }
 
