@@ -133,10 +133,14 @@ class GuidesTest {
         return DynamicContainer.dynamicContainer(guide, tests);
     }
 
-    /** The block expects a healthy cluster, and a topic that the page before it has made may still elect its leaders. */
+    /** The block expects a healthy cluster, and a new topic may still elect its leaders, or hand over to the preferred ones. */
     private static void awaitLeadersBefore(CodeBlock block) throws Exception {
         if (block.text().startsWith("quorate cluster status")) {
-            cluster.run("until quorate cluster status; do :; done");
+            // A partition's row has its name, its leader, its generation and its replicas.
+            cluster.run("""
+                    until quorate cluster status >status.txt &&
+                      awk -F'\\t' '$1 ~ /\\/[0-9]+$/ && $2 != $4 + 0 { exit 1 }' status.txt; do :; done
+                    """);
         }
     }
 
