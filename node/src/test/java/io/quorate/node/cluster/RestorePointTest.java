@@ -180,6 +180,27 @@ class RestorePointTest {
         }
     }
 
+    @ParameterizedTest(name = "by {0} s")
+    @ValueSource(ints = {25, 40, 100, 195, 86_400})
+    @DisplayName("has all records at the last receipt, although all clocks were set back after old objects had expired")
+    void clocksSetBack(int seconds) {
+        for (int i = 0; i < 12; i++) {
+            writeSpaced(10);
+            cluster.trim(left, 10L * i).value();
+            cluster.run(ArchivedCluster.KEEP_MILLIS / 4);
+        }
+        long untilMillis = folder().untilMillis();
+        new VirtualRecovery(cluster).stopAll();
+        cluster.all().forEach(node -> node.setClockAhead(-1_000L * seconds));
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.poll("a receipt", () -> folder().untilMillis() < untilMillis);
+
+        RestorePoint point = RestorePoint.find(folder(), OptionalLong.empty(), RestorePoint.Workers.ONE);
+
+        assertEquals(120, cutsOf(point, "left").findFirst().orElseThrow().nextOffset());
+    }
+
     @Test
     @DisplayName("is refused with the times that it has, if no receipt covers that time")
     void outside() {

@@ -8,6 +8,7 @@ import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.time.ClusterClock;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -144,6 +145,14 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
                         .filter(receipt -> receipt.untilMillis() >= millis)
                         .findFirst()
                         .map(receipt -> receipt.get(Receipt.shelfOf(bucket, id)));
+    }
+
+    /** The last receipt from before the clocks were set back, if they have not caught up. It covers no more than the newest. */
+    Optional<ArchiveReceipt> receiptFromFuture() {
+        return receipts.stream()
+                .filter(receipt -> receipt.untilMillis() > untilMillis() + ClusterClock.DIFFERENCE_MILLIS)
+                .reduce((older, newer) -> newer)
+                .map(receipt -> receipt.get(Receipt.shelfOf(bucket, id)));
     }
 
     public ArchivedLog logOf(long groupId) {

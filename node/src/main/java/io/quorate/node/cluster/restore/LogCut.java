@@ -44,6 +44,7 @@ final class LogCut {
     private final GroupName name;
     private final long atMillis;
     private final Optional<ArchivedEnd> vouched;
+    private final long earlierIndex;
 
     /** A later stamp within the receipt's entries comes from a wrong clock. */
     private final long latestMillis;
@@ -63,13 +64,18 @@ final class LogCut {
     /** By index, for the cut and each entry to which it may move. */
     private final NavigableMap<Long, Long> nextOffsets = new TreeMap<>();
 
-    /** @param receipt the first that covers the time */
+    /**
+     * @param receipt the first that covers the time
+     * @param earlierIndex the stamps up to this entry are from before the clocks were set back
+     */
     LogCut(
             Folder folder,
             GroupName name,
             long atMillis,
             Optional<ArchiveReceipt> receipt,
-            Optional<ArchivedEnd> vouched) {
+            Optional<ArchivedEnd> vouched,
+            long earlierIndex) {
+        this.earlierIndex = earlierIndex;
         this.name = name;
         this.atMillis = atMillis;
         this.vouched = vouched;
@@ -142,6 +148,11 @@ final class LogCut {
     private ArchiveManifest manifestNear(ArchivedLog log) {
         ArchiveManifest near = log.manifestNear(atMillis);
         long lastIndex = near.base().lastEntry().index();
+        long endIndex = vouched.map(ArchivedEnd::getIndex).orElse(0L);
+        if (lastIndex == 0 && atMillis == folder.untilMillis() && log.reachFrom(0) < endIndex) {
+            // The last receipt never expires, so only clocks that were set back leave it without a manifest in time.
+            return log.manifestNear(Long.MAX_VALUE, endIndex);
+        }
         return vouched.filter(end -> end.getIndex() < lastIndex && atMillis <= latestMillis)
                 .map(end -> log.manifestNear(atMillis, end.getIndex()))
                 .filter(earlier -> log.reachFrom(earlier.snapshotIndex()) >= lastIndex)
@@ -160,7 +171,9 @@ final class LogCut {
                     null);
         }
         // An entry that Raft has added, or that a wrong clock has stamped, counts as appended with the one before.
-        boolean isStamped = entry.timestampMillis() > 0 && !(isVouched && entry.timestampMillis() > latestMillis);
+        boolean isStamped = entry.timestampMillis() > 0
+                && entry.index() > earlierIndex
+                && !(isVouched && entry.timestampMillis() > latestMillis);
         stampMillis = isStamped ? entry.timestampMillis() : stampMillis;
         wrongMillis = isStamped ? wrongMillis : Math.max(wrongMillis, entry.timestampMillis());
         // An entry beyond the receipt was not acknowledged by its time, whatever the clock of its leader has told.

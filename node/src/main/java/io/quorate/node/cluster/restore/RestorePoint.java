@@ -103,6 +103,9 @@ public final class RestorePoint {
     /** By group id. */
     private final Map<Long, ArchivedEnd> ends = new TreeMap<>();
 
+    /** By group id: the entries up to this index were acknowledged before the time, although their stamps are later. */
+    private final Map<Long, Long> earlierIndexes = new TreeMap<>();
+
     private final Map<Long, GroupCut> cuts = new TreeMap<>();
     private final MetadataStateMachine registry;
     private final Causes causes;
@@ -114,6 +117,10 @@ public final class RestorePoint {
         this.millis = millis;
         this.receipt = folder.receiptFor(millis);
         receipt.ifPresent(found -> found.getEndsList().forEach(end -> ends.put(end.getGroupId(), end)));
+        if (millis == folder.untilMillis()) {
+            folder.receiptFromFuture().ifPresent(found -> found.getEndsList()
+                    .forEach(end -> earlierIndexes.put(end.getGroupId(), end.getIndex())));
+        }
         LogCut ofRegistry = cutOf(GroupName.METADATA);
         Groups groups = new Groups();
         ofRegistry.scan(Optional.of(groups));
@@ -128,7 +135,7 @@ public final class RestorePoint {
         names.forEach(name -> logs.put(
                 name.groupId(),
                 ending.contains(name)
-                        ? new LogCut(folder, name, Long.MAX_VALUE, receipt, Optional.empty())
+                        ? new LogCut(folder, name, Long.MAX_VALUE, receipt, Optional.empty(), 0)
                         : cutOf(name)));
         causes = new Causes(List.copyOf(logs.values()), folder.fromMillis(), workers);
         for (LogCut log : logs.values()) {
@@ -156,7 +163,7 @@ public final class RestorePoint {
         Optional<ArchivedEnd> end = Optional.ofNullable(ends.get(name.groupId()))
                 .or(() -> receipt.filter(found -> name.groupId() >= found.getNextGroupId())
                         .map(found -> ArchivedEnd.getDefaultInstance()));
-        return new LogCut(folder, name, millis, receipt, end);
+        return new LogCut(folder, name, millis, receipt, end, earlierIndexes.getOrDefault(name.groupId(), 0L));
     }
 
     /**
