@@ -30,6 +30,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A tiered topic")
 class TieringTest {
@@ -424,6 +426,33 @@ class TieringTest {
         node.callsInBucket.forEach(Runnable::run);
         cluster.run(1_000);
         assertFalse(node.disk().exists(topic.baseDirectory()));
+    }
+
+    @ParameterizedTest(name = "compacted: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("keeps records on the disks while their object is missing from the bucket, and says so:")
+    void missingObject(boolean isCompacted) {
+        TopicSettings kept = EAGER.with(TopicSetting.LOCAL_RETENTION_MS, 3_600_000L);
+        create(1, isCompacted ? kept.compacted() : kept);
+        write(600);
+        topic.await("an archived base", () -> archivedBase().floor() == topic.nextOffset());
+        cluster.run(10_000);
+        String key = archived.log(topic.groupId)
+                .shelf()
+                .keyOfPack(archivedBase().packs().get(0).location().orElseThrow());
+        byte[] object = archived.bucket.objects.remove(key);
+        alter(TopicSetting.LOCAL_RETENTION_MS, 0L);
+
+        awaitObstacle(Obstacle.FAILING);
+        assertEquals(0, manifest().remoteBytes());
+
+        archived.bucket.objects.put(key, object);
+        awaitAllRemote();
+        topic.assertEqualTables();
+    }
+
+    private Manifest archivedBase() {
+        return archived.log(topic.groupId).newestManifest().base();
     }
 
     @Test

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.bucket;
 
+import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
@@ -79,6 +80,14 @@ public record BucketShelf(Bucket bucket, long folder, String group) implements S
     public Download open(Location ofPack, long bytes) {
         String key = keyOfPack(ofPack);
         return new Reading(key, bytes, (position, length) -> bucket.get(key, position, length));
+    }
+
+    /** Throws unless the bucket has the pack up to its last byte. */
+    public void require(Pack pack) {
+        String key = keyOfPack(pack.location().orElseThrow());
+        if (bucket.get(key, pack.bytes() - 1, 1).length == 0) {
+            throw new BucketException(ArchiveTrouble.Kind.DAMAGED, key, "the object ends too early", null);
+        }
     }
 
     public List<Bucket.Entry> entries(String after) {

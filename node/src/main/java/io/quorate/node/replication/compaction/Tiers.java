@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
@@ -38,8 +39,8 @@ final class Tiers {
     /** Where a step waits. Each kind has its own turns, so that the bucket holds up no step that can do without it. */
     enum Lane {
         DISK,
-        /** It reads one small object. */
-        SNAPSHOT,
+        /** It reads a little of some objects. */
+        PROBE,
         /** It reads whole packs from the bucket. */
         BUCKET
     }
@@ -130,22 +131,34 @@ final class Tiers {
             return Optional.empty();
         }
         Pack last = released.get(released.size() - 1);
-        BucketShelf folder = new BucketShelf(
-                node.archive.orElseThrow().setup().bucket(),
-                last.location().orElseThrow().folder(),
-                replica.name().groupId());
-        return Optional.of(new Move(
-                Lane.SNAPSHOT,
-                List.of(last),
-                (shelf, name) -> new ArchivedPrefix(shelf, folder, name, archived, last)));
+        return Optional.of(release(
+                archived.packs().subList(0, archived.packs().indexOf(last) + 1),
+                (shelf, name) -> new ArchivedPrefix(shelf, folderOf(last), name, archived, last)));
     }
 
-    private static Optional<Move> relocate(Manifest archived, List<Pack> packs) {
+    private BucketShelf folderOf(Pack pack) {
+        return new BucketShelf(
+                node.archive.orElseThrow().setup().bucket(),
+                pack.location().orElseThrow().folder(),
+                replica.name().groupId());
+    }
+
+    /** @param taken the packs that the step puts into the base, of which it may already have some */
+    private Move release(List<Pack> taken, BiFunction<Shelf, StepName, Step> step) {
+        Set<Pack> held = new LinkedHashSet<>(replica.base().manifest().packs());
+        List<Pack> unchecked = taken.stream()
+                .filter(pack -> !held.contains(pack) && pack.nextOffset() > replica.lowWatermark())
+                .toList();
+        BucketShelf folder = folderOf(taken.get(0));
+        return new Move(
+                Lane.PROBE, unchecked, (shelf, name) -> new Release(folder, unchecked, step.apply(shelf, name)));
+    }
+
+    private Optional<Move> relocate(Manifest archived, List<Pack> packs) {
         List<Pack> copies = archived.named(packs.stream().map(Pack::name).toList());
         return copies.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        new Move(Lane.DISK, copies, (shelf, name) -> Step.of(manifest -> manifest.withPlaces(copies))));
+                : Optional.of(release(copies, (shelf, name) -> Step.of(manifest -> manifest.withPlaces(copies))));
     }
 
     /** It stops before appends would, because the records are safe where they are. */
