@@ -11,7 +11,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "delete", aliases = "rm", header = "Delete a topic and all its records, for good.")
+@Command(
+        name = "delete",
+        aliases = "rm",
+        header = "Delete a topic and all its records, for good unless they are archived.")
 final class DeleteVerb extends ClientVerb {
     @SuppressWarnings("NullAway.Init") // picocli requires a value
     @Parameters(paramLabel = "TOPIC")

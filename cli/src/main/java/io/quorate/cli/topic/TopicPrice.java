@@ -53,7 +53,7 @@ final class TopicPrice {
             return Optional.empty();
         }
         return Optional.of("this deletes the topic " + topic.name() + " and its " + count(records(tails), "record")
-                + ", for good" + notCounted(tails.keySet()) + holes());
+                + ", for good unless they are archived" + notCounted(tails.keySet()) + holes());
     }
 
     /** Empty if the partition has no record below the offset, or does not exist. */

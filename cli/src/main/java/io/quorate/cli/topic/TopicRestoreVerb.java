@@ -10,6 +10,7 @@ import io.quorate.cli.base.Pause;
 import io.quorate.cli.output.Json;
 import io.quorate.client.Admin.RestoreInfo;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.TopicOptions;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -99,6 +100,13 @@ final class TopicRestoreVerb extends ClientVerb {
                                             "plan",
                                             first.plan()))
                                     : outcome(restored, first, last));
+        } catch (QuorateException refused) {
+            // The usual hints for these would create or alter a topic.
+            if (List.of("UNKNOWN_TOPIC", "TOPIC_EXISTS").contains(refused.reason())) {
+                throw new CliException(
+                        ExitCode.ofReason(refused.reason()), refused.reason(), refused.getMessage(), "", refused);
+            }
+            throw refused;
         }
         return ExitCode.OK;
     }

@@ -32,7 +32,7 @@ const recordsOf = logs => sum(logs.map(log => log.records));
 /** @param {string} topic @param {number} partitions */
 export async function priceOfTopic(topic, partitions) {
   const logs = await logsOf(topic);
-  return notice('warn', `This deletes the topic and its ${plural(recordsOf(logs), 'record')}, for good.${notCounted(partitions - logs.length)}`);
+  return notice('warn', `This deletes the topic and its ${plural(recordsOf(logs), 'record')}, for good unless they are archived.${notCounted(partitions - logs.length)}`);
 }
 
 /** @param {string} topic @param {number} partition @param {string} offset the first one to keep */

@@ -4,8 +4,12 @@ package io.quorate.node.cluster;
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.logstore.StorageException;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.cluster.archive.Receipt;
+import io.quorate.node.cluster.restore.Folder;
+import io.quorate.node.cluster.restore.RestorePoint;
+import io.quorate.node.cluster.restore.Verification;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Base;
@@ -67,6 +71,29 @@ final class ArchivedCluster {
         long now = cluster.currentTimeMillis();
         cluster.poll("a receipt", () -> state().getUntilMs() > now);
         return Receipt.ofName(state().getReceipt()).orElseThrow().get(Receipt.shelfOf(bucket, state().getFolder()));
+    }
+
+    /** The findings of {@code quorate archive verify}. */
+    List<String> faults() {
+        List<String> faults = new ArrayList<>();
+        Verification.run(
+                Folder.read(bucket, state().getFolder()).orElseThrow(),
+                RestorePoint.Workers.ONE,
+                new Verification.Listener() {
+                    @Override
+                    public void onRead(long bytes) {}
+
+                    @Override
+                    public void onFault(StorageException fault) {
+                        faults.add(fault.getMessage());
+                    }
+
+                    @Override
+                    public void onGap(long groupId, long untilMillis) {
+                        faults.add("a gap in " + groupId);
+                    }
+                });
+        return faults;
     }
 
     ArchivedLog log(long groupId) {

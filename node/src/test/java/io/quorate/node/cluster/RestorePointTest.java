@@ -19,7 +19,6 @@ import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.restore.Folder;
 import io.quorate.node.cluster.restore.GroupCut;
 import io.quorate.node.cluster.restore.RestorePoint;
-import io.quorate.node.cluster.restore.Verification;
 import io.quorate.node.cluster.transaction.TransactionReplay;
 import io.quorate.node.replication.base.Base;
 import io.quorate.node.replication.bucket.BucketShelf;
@@ -213,25 +212,6 @@ class RestorePointTest {
                 refused::cure);
     }
 
-    private List<String> faults() {
-        List<String> faults = new ArrayList<>();
-        Verification.run(folder(), RestorePoint.Workers.ONE, new Verification.Listener() {
-            @Override
-            public void onRead(long bytes) {}
-
-            @Override
-            public void onFault(StorageException fault) {
-                faults.add(fault.getMessage());
-            }
-
-            @Override
-            public void onGap(long groupId, long untilMillis) {
-                faults.add("a gap in " + groupId);
-            }
-        });
-        return faults;
-    }
-
     /** The records of each time, read as a restore would; empty if that is refused. */
     private Optional<List<Long>> restored(List<Long> times) {
         try {
@@ -268,7 +248,7 @@ class RestorePointTest {
         }
         Optional<List<Long>> right = Optional.of(List.of(3L, 43L, 73L, 75L));
         assertEquals(right, restored(times));
-        assertEquals(List.of(), faults());
+        assertEquals(List.of(), archived.faults());
 
         int refusals = 0;
         for (String key : archived.bucket.objects.keySet().stream()
@@ -281,7 +261,10 @@ class RestorePointTest {
                 archived.bucket.objects.put(key, damaged);
             }
             Optional<List<Long>> found = restored(times);
-            assertTrue(found.equals(right) || (found.isEmpty() && !faults().isEmpty()), () -> key + ": " + found);
+            assertTrue(
+                    found.equals(right)
+                            || (found.isEmpty() && !archived.faults().isEmpty()),
+                    () -> key + ": " + found);
             refusals += found.isEmpty() ? 1 : 0;
             archived.bucket.objects.put(key, object);
         }

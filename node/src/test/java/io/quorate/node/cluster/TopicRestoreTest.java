@@ -31,6 +31,7 @@ import io.quorate.node.testing.MemoryBucket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -199,6 +200,31 @@ class TopicRestoreTest {
 
         assertEverywhere(TABLE, written);
         assertEverywhere(COPY, written.subList(0, 70));
+    }
+
+    @Test
+    @DisplayName("leaves an archive in which the verification finds no fault")
+    void verified() {
+        createWithFullPacks();
+        restore(COPY, 0);
+        archived.awaitReceipt();
+
+        assertEquals(List.of(), archived.faults());
+    }
+
+    @Test
+    @DisplayName("is refused as unavailable, and not as unknown, while the bucket looks empty")
+    void emptyMount() {
+        create(TopicSettings.DEFAULT, 1);
+        archived.awaitReceipt();
+        bucket.objects.clear();
+
+        Answer<TopicRestore> answer = Stream.generate(() -> ask(COPY.topic(), 0, true))
+                .limit(10)
+                .filter(Answer::isRefused)
+                .findFirst()
+                .orElseThrow();
+        assertEquals(Reason.ARCHIVE_UNAVAILABLE, answer.refusal().reason());
     }
 
     @Test

@@ -4,6 +4,7 @@ package io.quorate.sim.archive;
 import static io.quorate.sim.invariant.Violation.require;
 
 import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.cluster.archive.Receipt;
@@ -11,6 +12,7 @@ import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.restore.Folder;
 import io.quorate.node.cluster.restore.GroupCut;
 import io.quorate.node.cluster.restore.RestorePoint;
+import io.quorate.node.cluster.restore.Verification;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Manifest;
@@ -279,9 +281,30 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 .filter(shelf -> isOfLiveGroup(shelf, life.last()))
                 .forEach(this::checkNewestManifest);
         check(life, drawTime(life));
+        if (areClocksRight.getAsBoolean() && !mayHaveGaps && prng.nextInt(8) == 0) {
+            verify(life);
+        }
         if (areClocksRight.getAsBoolean() && keptFromMillis > life.fromMillis() && prng.nextInt(4) == 0) {
             checkExpired(life);
         }
+    }
+
+    /** This bucket loses nothing, so each finding of {@code quorate archive verify} is a false alarm or a fault. */
+    private static void verify(Folder life) {
+        Verification.run(life, RestorePoint.Workers.ONE, new Verification.Listener() {
+            @Override
+            public void onRead(long bytes) {}
+
+            @Override
+            public void onFault(StorageException fault) {
+                throw Violation.of(Invariant.KEPT_TIME_IS_RESTORABLE, "the verification finds %s", fault.getMessage());
+            }
+
+            @Override
+            public void onGap(long groupId, long untilMillis) {
+                throw Violation.of(Invariant.KEPT_TIME_IS_RESTORABLE, "the verification finds a gap in %d", groupId);
+            }
+        });
     }
 
     /** The next leader continues it. */

@@ -91,8 +91,8 @@ public final class Verification {
                 ArchiveManifest manifest = ArchiveManifest.get(shelf, item.name());
                 listener.onRead(item.bytes());
                 checkNamed(shelf, manifest, seen);
-                // Nothing need lead up to a manifest that has expired.
-                if (manifest.snapshotIndex() > reachBefore
+                // Nothing need lead up to a manifest that has expired, or to index 1, where a restored topic begins.
+                if (manifest.snapshotIndex() > Math.max(1, reachBefore)
                         && manifest.madeMillis()
                                 > Math.max(
                                         folder.fromMillis(),

@@ -57,6 +57,7 @@ public final class PackCache {
     private final Map<String, Failure> failedObjects = new LinkedHashMap<>();
     private long failures;
     private Optional<StorageException> lastFault = Optional.empty();
+    private String lastFailedKey = "";
     private long firstFaultNanos;
     private long troubleNanos;
     private long warnedNanos;
@@ -110,7 +111,7 @@ public final class PackCache {
         return failures;
     }
 
-    /** The last failure of a read, for five minutes. */
+    /** The last failure of a read, for five minutes, or until its object is fetched again. */
     public synchronized Optional<ArchiveTrouble> trouble(long nowMillis) {
         return recentFault()
                 .map(fault -> new ArchiveTrouble(
@@ -133,7 +134,15 @@ public final class PackCache {
         if (bytes.length < span.length()) {
             throw new BucketException(ArchiveTrouble.Kind.DAMAGED, span.key(), "the object ends too early", null);
         }
+        onFetched(span.key());
         return bytes;
+    }
+
+    /** Only a reader can tell damage, so a fetch does not end that. */
+    private synchronized void onFetched(String key) {
+        if (key.equals(lastFailedKey)) {
+            lastFault = lastFault.filter(fault -> BucketException.kindOf(fault) == ArchiveTrouble.Kind.DAMAGED);
+        }
     }
 
     /** Copies from a position to the end of the page or of the target. */
@@ -235,6 +244,7 @@ public final class PackCache {
         failures++;
         firstFaultNanos = recentFault().isPresent() ? firstFaultNanos : clock.nanoTime();
         lastFault = Optional.of(fault);
+        lastFailedKey = key;
         troubleNanos = clock.nanoTime();
         if (failures == 1 || millisSince(warnedNanos) >= WARNING_PAUSE_MILLIS) {
             warnedNanos = troubleNanos;

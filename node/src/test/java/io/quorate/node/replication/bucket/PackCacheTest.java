@@ -11,6 +11,7 @@ import io.quorate.node.seam.Clock;
 import io.quorate.node.testing.MemoryBucket;
 import io.quorate.node.testing.QueuedLoop;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -104,6 +105,22 @@ class PackCacheTest {
         ColdPacks.readChunk(base, last, CHUNK);
 
         assertEquals(9, ahead.waiting());
+    }
+
+    @Test
+    @DisplayName("reports a missing object until that one is read again")
+    void missing() {
+        Base base = ColdPacks.write(bucket, cache, 1, 2, MIB);
+        Map.Entry<String, byte[]> first = bucket.objects.pollFirstEntry();
+        assertThrows(BucketException.class, () -> base.read(0, CHUNK));
+        millis += PackCache.PAUSE_MILLIS;
+        ColdPacks.readChunk(base, base.manifest().floor() - 1, CHUNK);
+        assertEquals(ArchiveTrouble.Kind.MISSING, cache.trouble(0).orElseThrow().kind());
+
+        bucket.objects.put(first.getKey(), first.getValue());
+        ColdPacks.readChunk(base, 0, CHUNK);
+
+        assertEquals(Optional.empty(), cache.trouble(0));
     }
 
     @Test

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.restore.topic;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
+import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicRestore;
@@ -18,6 +19,8 @@ import io.quorate.node.cluster.restore.RegistryHistory.Deleted;
 import io.quorate.node.cluster.restore.RestorePoint;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.bucket.Bucket;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.partition.PartitionReplay;
 import io.quorate.node.text.TimeSpan;
@@ -56,6 +59,10 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         List<Deleted> deleted = new ArrayList<>();
         for (long id : folders) {
             Folder folder = Folder.read(bucket, id).orElse(null);
+            if (folder == null && id == archive.getFolder()) {
+                throw new BucketException(
+                        ArchiveTrouble.Kind.ABSENT, BucketShelf.nameOf(id), "has no receipts; is it mounted?", null);
+            }
             if (folder == null) {
                 continue;
             }
