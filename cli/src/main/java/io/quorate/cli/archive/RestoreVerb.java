@@ -71,7 +71,7 @@ final class RestoreVerb extends Verb {
     @Option(
             names = "--source",
             paramLabel = "ID",
-            description = "The cluster or folder to restore, if there are several.")
+            description = "The cluster or folder to restore. Default: the same cluster, or the only one.")
     private @Nullable String source;
 
     @Option(names = "--lift-retention", description = "Remove each retention.ms that would delete restored records.")

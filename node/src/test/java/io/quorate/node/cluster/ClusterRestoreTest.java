@@ -490,6 +490,9 @@ class ClusterRestoreTest {
         use(source);
         archived.awaitReceipt();
         assertReplicasHave(written.subList(0, 70));
+        use(source.beside(1, "test"));
+        RestoreRequest usual = new RestoreRequest(Optional.empty(), LATEST, List.of(), Optional.of("test"), false);
+        assertEquals(folder, plan(usual).order().getFolder(), "the source's own restore needs no --source");
     }
 
     @Test

@@ -175,11 +175,17 @@ public final class ClusterRestore {
         Optional<RestoreOrder> begun = begun(disk, directory, bucket, request).map(RestoredDirectory.Begun::order);
         OptionalLong at = begun.map(order -> OptionalLong.of(order.getAtMs())).orElse(request.atMillis());
         Folder folder = begun.flatMap(order -> Folder.read(bucket, order.getFolder()))
-                .orElseGet(() -> Folder.choose(bucket, request.source(), at));
+                .orElseGet(() -> Folder.choose(bucket, request.source().or(() -> ownId(bucket, request)), at));
         return refusingDamage(
                 folder,
                 () -> new ClusterRestore(
                         disk, directory, RestorePoint.find(folder, at, workers), request, workers, nowMillis));
+    }
+
+    /** A rehearsal leaves a second cluster in the bucket. That must not change the command for a disaster. */
+    private static Optional<String> ownId(Bucket bucket, RestoreRequest request) {
+        return request.clusterId().filter(id -> Folder.list(bucket).stream()
+                .anyMatch(life -> life.clusterId().equals(id)));
     }
 
     private static <T> T refusingDamage(Folder folder, Supplier<T> work) {
