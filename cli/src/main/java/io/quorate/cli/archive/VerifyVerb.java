@@ -62,7 +62,7 @@ final class VerifyVerb extends Verb implements Verification.Listener {
                         .filter(folder ->
                                 clusterId == null || folder.clusterId().equals(clusterId))
                         .toList();
-                all.forEach(folder -> Verification.run(folder, new Threads(), this));
+                all.forEach(folder -> Verification.run(folder, System.currentTimeMillis(), new Threads(), this));
                 return all;
             });
         }

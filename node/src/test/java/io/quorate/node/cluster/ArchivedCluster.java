@@ -78,6 +78,7 @@ final class ArchivedCluster {
         List<String> faults = new ArrayList<>();
         Verification.run(
                 Folder.read(bucket, state().getFolder()).orElseThrow(),
+                cluster.currentTimeMillis(),
                 RestorePoint.Workers.ONE,
                 new Verification.Listener() {
                     @Override

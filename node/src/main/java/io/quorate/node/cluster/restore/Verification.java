@@ -45,13 +45,19 @@ public final class Verification {
     private final Folder folder;
     private final Listener listener;
 
-    private Verification(Folder folder, Listener listener) {
+    /** Earlier times may have expired. A cluster goes on deleting while its receipts stall, up to the last one. */
+    private final long keptFromMillis;
+
+    private Verification(Folder folder, long nowMillis, Listener listener) {
+        this.keptFromMillis = Math.min(
+                folder.untilMillis(),
+                Math.max(nowMillis, folder.untilMillis()) - folder.last().getKeepMs());
         this.folder = folder;
         this.listener = listener;
     }
 
-    public static void run(Folder folder, RestorePoint.Workers workers, Listener listener) {
-        Verification verification = new Verification(folder, listener);
+    public static void run(Folder folder, long nowMillis, RestorePoint.Workers workers, Listener listener) {
+        Verification verification = new Verification(folder, nowMillis, listener);
         BucketShelf receipts = Receipt.shelfOf(folder.bucket(), folder.id());
         // By group id: the end in the last receipt that has the group.
         Map<Long, ArchivedEnd> ends = Collections.synchronizedMap(new TreeMap<>());
@@ -60,7 +66,7 @@ public final class Verification {
                 receipt -> verification.check(receipts, receipt.name(), () -> {
                     ArchiveReceipt content = receipt.get(receipts);
                     listener.onRead(content.getSerializedSize());
-                    if (receipt.untilMillis() >= folder.untilMillis() - content.getKeepMs()) {
+                    if (receipt.untilMillis() >= verification.keptFromMillis) {
                         content.getEndsList()
                                 .forEach(end -> ends.merge(
                                         end.getGroupId(), end, (one, other) -> isLater(one, other) ? one : other));
@@ -93,10 +99,7 @@ public final class Verification {
                 checkNamed(shelf, manifest, seen);
                 // Nothing need lead up to a manifest that has expired, or to index 1, where a restored topic begins.
                 if (manifest.snapshotIndex() > Math.max(1, reachBefore)
-                        && manifest.madeMillis()
-                                > Math.max(
-                                        folder.fromMillis(),
-                                        folder.untilMillis() - folder.last().getKeepMs())) {
+                        && manifest.madeMillis() > Math.max(folder.fromMillis(), keptFromMillis)) {
                     if (manifest.wholeSinceMillis() == manifest.madeMillis()) {
                         listener.onGap(end.getGroupId(), manifest.madeMillis());
                     } else {
