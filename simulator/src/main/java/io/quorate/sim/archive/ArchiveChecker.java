@@ -84,6 +84,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     /** By the folder of a group: its objects when its present leader last wrote a manifest. */
     private final Map<String, ArchivedLog> atLastManifest = new TreeMap<>();
 
+    /** Times that a random draw would hardly hit, and whether each is still to be restored. */
+    private final Map<Long, Boolean> aimedTimes = new TreeMap<>();
+
     /** That of the newest receipt of the present life; 0 if it has none. */
     private long folder;
 
@@ -281,6 +284,14 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 .filter(shelf -> isOfLiveGroup(shelf, life.last()))
                 .forEach(this::checkNewestManifest);
         check(life, drawTime(life));
+        aimedTimes.entrySet().stream()
+                .filter(aim -> aim.getValue() && aim.getKey() >= keptFromMillis && life.covers(aim.getKey()))
+                .findFirst()
+                .filter(aim -> areClocksRight.getAsBoolean())
+                .ifPresent(aim -> {
+                    aim.setValue(false);
+                    check(life, OptionalLong.of(aim.getKey()));
+                });
         if (areClocksRight.getAsBoolean() && !mayHaveGaps && prng.nextInt(8) == 0) {
             verify(life);
         }
@@ -290,21 +301,24 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     }
 
     /** This bucket loses nothing, so each finding of {@code quorate archive verify} is a false alarm or a fault. */
-    private static void verify(Folder life) {
-        Verification.run(life, RestorePoint.Workers.ONE, new Verification.Listener() {
-            @Override
-            public void onRead(long bytes) {}
+    private void verify(Folder life) {
+        Verification.run(
+                life, keptFromMillis + bucket.keepMillis(), RestorePoint.Workers.ONE, new Verification.Listener() {
+                    @Override
+                    public void onRead(long bytes) {}
 
-            @Override
-            public void onFault(StorageException fault) {
-                throw Violation.of(Invariant.KEPT_TIME_IS_RESTORABLE, "the verification finds %s", fault.getMessage());
-            }
+                    @Override
+                    public void onFault(StorageException fault) {
+                        throw Violation.of(
+                                Invariant.KEPT_TIME_IS_RESTORABLE, "the verification finds %s", fault.getMessage());
+                    }
 
-            @Override
-            public void onGap(long groupId, long untilMillis) {
-                throw Violation.of(Invariant.KEPT_TIME_IS_RESTORABLE, "the verification finds a gap in %d", groupId);
-            }
-        });
+                    @Override
+                    public void onGap(long groupId, long untilMillis) {
+                        throw Violation.of(
+                                Invariant.KEPT_TIME_IS_RESTORABLE, "the verification finds a gap in %d", groupId);
+                    }
+                });
     }
 
     /** The next leader continues it. */
@@ -414,7 +428,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             logs.put(group, applied.upTo(applied.last(any -> true)));
         }
         if (logs.values().stream().noneMatch(TrueLog::hasBreak)) {
-            new WholeTransactions(cuts, logs, sightings).check();
+            WholeTransactions transactions = new WholeTransactions(cuts, logs, sightings);
+            transactions.check();
+            transactions.timesBeforeInputs().forEach(millis -> aimedTimes.putIfAbsent(millis, true));
         }
     }
 

@@ -24,6 +24,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /** Checks the cuts of a restore against the whole logs, of which the archive may lack the ends. */
 final class WholeTransactions {
@@ -37,6 +39,12 @@ final class WholeTransactions {
     private final Set<Name> decided = new LinkedHashSet<>();
 
     private final Set<Name> done = new LinkedHashSet<>();
+
+    /** The earliest stamp among the ends of each commit. */
+    private final Map<Name, Long> endMillis = new LinkedHashMap<>();
+
+    /** The stamp of the last record that each transaction has read. */
+    private final Map<Name, Long> inputMillis = new LinkedHashMap<>();
 
     /** Both maps have the same groups. */
     WholeTransactions(Map<GroupName, TrueLog> cuts, Map<GroupName, TrueLog> logs, Sightings sightings) {
@@ -60,6 +68,13 @@ final class WholeTransactions {
         });
     }
 
+    /** After the check: the times at which a commit has ended, while a clock that is ahead has not reached its input yet. */
+    Stream<Long> timesBeforeInputs() {
+        return endMillis.entrySet().stream()
+                .filter(end -> end.getValue() < inputMillis.getOrDefault(end.getKey(), 0L))
+                .map(Map.Entry::getValue);
+    }
+
     private void readDecisions(TrueLog coordinator) {
         TransactionReplay replay = new TransactionReplay();
         for (LogEntry entry : coordinator.entries()) {
@@ -80,6 +95,12 @@ final class WholeTransactions {
         long cut = Objects.requireNonNull(cuts.get(group)).lastIndex();
         boolean commits = decided.contains(name);
         boolean isEnded = part.endIndex <= cut;
+        if (part.commits) {
+            endMillis.merge(
+                    name,
+                    Objects.requireNonNull(logs.get(group)).at(part.endIndex).timestampMillis(),
+                    Math::min);
+        }
         require(
                 commits
                         ? part.entries.stream().allMatch(entry -> entry.index() <= cut)
@@ -121,15 +142,28 @@ final class WholeTransactions {
             }
         }
         staged.forEach((part, offsets) -> {
-            if (!check(group, part)) {
-                return;
-            }
+            boolean commits = check(group, part);
+            BiConsumer<Long, Long> input = (groupId, offset) -> {
+                noteInput(new Name(part.producerId, part.number), groupId, offset);
+                if (commits) {
+                    checkInput(groupId, offset);
+                }
+            };
             if (offsets instanceof Command.Commit commit) {
-                commit.offsets().forEach(each -> checkInput(each.partition(), each.offset()));
+                commit.offsets().forEach(each -> input.accept(each.partition(), each.offset()));
             } else {
-                ((Command.Replace) offsets).offsets().forEach(each -> checkInput(each.partition(), each.offset()));
+                ((Command.Replace) offsets).offsets().forEach(each -> input.accept(each.partition(), each.offset()));
             }
         });
+    }
+
+    private void noteInput(Name name, long groupId, long offset) {
+        logs.entrySet().stream()
+                .filter(log -> log.getKey().groupId() == groupId)
+                .flatMap(log -> log.getValue().entries().stream())
+                .filter(entry -> entry.nextOffset() >= offset)
+                .findFirst()
+                .ifPresent(last -> inputMillis.put(name, last.timestampMillis()));
     }
 
     private void checkInput(long groupId, long offset) {

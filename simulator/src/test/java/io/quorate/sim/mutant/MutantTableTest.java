@@ -25,7 +25,6 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * <ul>
  *   <li>{@code LeaderTest}: a leader sends entries from its disk which have left its log
  *   <li>{@code ConditionalAppendTest}: a leader reports a conflict before a majority has confirmed it
- *   <li>{@code RestorePointTest}: a restore keeps a staged offset without its input
  * </ul>
  *
  * <pre>

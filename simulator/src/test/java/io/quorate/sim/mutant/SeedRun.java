@@ -96,9 +96,20 @@ public final class SeedRun implements LongFunction<String> {
 
     /** Gives every seed an archive and transactions. */
     public static final class WithArchivedTransactions implements LongFunction<String> {
+        private final Plot plot;
+
+        public WithArchivedTransactions() {
+            this(Plot.NONE.name());
+        }
+
+        public WithArchivedTransactions(String plot) {
+            this.plot = Plot.valueOf(plot);
+        }
+
         @Override
         public String apply(long seed) {
-            return outcomeOf(() -> Simulation.run(archived(seed).withTransactions(true), new Timeline(false)));
+            Scenario archived = Scenario.ofSeed(seed, plot).withArchive(true);
+            return outcomeOf(() -> Simulation.run(archived.withTransactions(true), new Timeline(false)));
         }
     }
 
