@@ -28,7 +28,9 @@ import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentia
 /** Takes credentials from the one provider that {@code archive.credentials} names. No message has a secret. */
 final class NamedCredentials implements AwsCredentialsProvider {
     private static final int MAX_FILE_BYTES = 64 << 10;
-    private static final Pattern LINE = Pattern.compile("(?im)^[ \\t]*(aws_\\w{1,30})[ \\t]*=(.*)$");
+    private static final Pattern LINE =
+            Pattern.compile("(?im)^\\uFEFF?[ \\t]*(?:export +)?(aws_\\w{1,30})[ \\t]*=(.*)$");
+    private static final Pattern QUOTED = Pattern.compile("^([\"'])(.*)\\1$");
 
     static final class UnavailableException extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -96,7 +98,8 @@ final class NamedCredentials implements AwsCredentialsProvider {
         try (InputStream in = Files.newInputStream(file)) {
             Matcher line = LINE.matcher(new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8));
             while (line.find()) {
-                if (values.put(line.group(1), line.group(2)) != null) {
+                String value = QUOTED.matcher(line.group(2).strip()).replaceFirst("$2");
+                if (values.put(line.group(1), value) != null) {
                     throw new IllegalArgumentException(file + " has " + line.group(1) + " twice; keep one profile");
                 }
             }

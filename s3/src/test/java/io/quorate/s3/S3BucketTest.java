@@ -41,6 +41,9 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.services.sts.StsClient;
 
 /** A server of the test stands for the store and for each source of credentials. {@code S3StoresTest} has real stores. */
 @DisplayName("An S3 bucket")
@@ -304,6 +307,23 @@ class S3BucketTest {
         } finally {
             System.clearProperty("aws.containerCredentialsFullUri");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "[default]\naws_access_key_id = key\naws_secret_access_key = s\n",
+                "\uFEFFaws_access_key_id=key\r\naws_secret_access_key=s\r\n",
+                "export AWS_ACCESS_KEY_ID=\"key\"\nexport AWS_SECRET_ACCESS_KEY='s'"
+            })
+    @DisplayName("takes the keys of a file as Amazon's tools, an editor on Windows or a shell script has them")
+    void file(String text, @TempDir Path directory) throws IOException {
+        Optional<Path> file = Optional.of(Files.writeString(directory.resolve("keys"), text));
+        ArchiveConfig.S3 config = new ArchiveConfig.S3("store", "", Optional.empty(), "us-east-1", Provider.FILE, file);
+
+        assertEquals(
+                AwsBasicCredentials.create("key", "s"),
+                new NamedCredentials(config, Map.of(), StsClient::builder).resolveCredentials());
     }
 
     private void assertSignsWithTemporaryKey(Provider provider, Map<String, String> environment) {
