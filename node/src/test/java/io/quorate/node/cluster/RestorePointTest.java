@@ -153,6 +153,24 @@ class RestorePointTest {
         assertTrue(counts.containsAll(List.of(0L, (long) TRANSACTIONS)) && counts.size() > 4, counts::toString);
     }
 
+    @Test
+    @DisplayName("is not moved by a staged offset that its partition reaches only seconds later")
+    void offsetOfTheFuture() {
+        VirtualGroup group = new VirtualGroup(cluster, "copiers");
+        group.awaitPreferredCoordinator();
+        TransactionalWriter copier = new TransactionalWriter(cluster, "copier");
+        cluster.awaitLastingLeaders();
+        copier.write(right, "k=1");
+        group.stage(copier, left, 5).value();
+        copier.commit();
+        long millis = writeSpaced(2);
+        cluster.run(3_000);
+        writeSpaced(3);
+        archived.awaitReceipt();
+
+        assertEquals(2, committedEnd(at(folder(), millis), left));
+    }
+
     private long writeSpaced(int records) {
         for (int i = 0; i < records; i++) {
             assertNull(cluster.append(left, KeyedTopic.batch(1, 0, 0, "k=" + "x".repeat(9_000))).refusal);

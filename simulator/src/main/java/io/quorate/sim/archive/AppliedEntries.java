@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -56,6 +57,10 @@ final class AppliedEntries {
         recent.clear();
         // A restore edits the snapshot of the registry.
         states.clear();
+    }
+
+    long millisOf(LogEntry entry) {
+        return Objects.requireNonNull(entries.get(entry.id())).millis();
     }
 
     Optional<Payload> stateAfter(EntryId last) {

@@ -406,10 +406,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         }
         if (areClocksRight.getAsBoolean()) {
             checkTransactions(point, logs);
-            // An offset that is staged behind an open transaction moves the cuts to the end of that.
-            if (logs.values().stream().noneMatch(log -> log.hasTransactionLongerThan(SKEW_MILLIS))) {
-                logs.forEach((name, log) -> checkNothingLater(name, log, point.millis()));
-            }
+            logs.forEach((name, log) -> checkNothingLater(name, log, point.millis()));
         }
         require(
                 logs.size() == 1 + point.registry().allPartitions().size(),
@@ -428,7 +425,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             logs.put(group, applied.upTo(applied.last(any -> true)));
         }
         if (logs.values().stream().noneMatch(TrueLog::hasBreak)) {
-            WholeTransactions transactions = new WholeTransactions(cuts, logs, sightings);
+            WholeTransactions transactions = new WholeTransactions(cuts, logs, this::appliedIn, sightings);
             transactions.check();
             transactions.timesBeforeInputs().forEach(millis -> aimedTimes.putIfAbsent(millis, true));
         }

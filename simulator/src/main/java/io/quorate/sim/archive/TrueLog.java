@@ -120,19 +120,6 @@ record TrueLog(EntryId origin, List<LogEntry> entries) {
         return all;
     }
 
-    /** Counts only those that have ended, and that no break has interrupted. */
-    boolean hasTransactionLongerThan(long millis) {
-        return nextOffset() > 0
-                && transactions().stream()
-                        .filter(part -> !part.entries.isEmpty() && part.endIndex <= lastIndex())
-                        .anyMatch(part -> {
-                            LogEntry first = part.entries.get(0);
-                            LogEntry end = at(part.endIndex);
-                            return end.timestampMillis() - first.timestampMillis() > millis
-                                    && !Breaks.lieBetween(first.term(), end.term());
-                        });
-    }
-
     /** @param open by producer id */
     static void end(Map<Long, Part> open, TransactionEnd end, LogEntry entry) {
         Part part = open.get(end.producerId());

@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
 /** Checks the cuts of a restore against the whole logs, of which the archive may lack the ends. */
@@ -33,6 +34,7 @@ final class WholeTransactions {
 
     private final Map<GroupName, TrueLog> cuts;
     private final Map<GroupName, TrueLog> logs;
+    private final LongFunction<AppliedEntries> applied;
     private final Sightings sightings;
 
     /** The commits that the coordinators have at their cuts, and those among them with which they are done. */
@@ -47,7 +49,12 @@ final class WholeTransactions {
     private final Map<Name, Long> inputMillis = new LinkedHashMap<>();
 
     /** Both maps have the same groups. */
-    WholeTransactions(Map<GroupName, TrueLog> cuts, Map<GroupName, TrueLog> logs, Sightings sightings) {
+    WholeTransactions(
+            Map<GroupName, TrueLog> cuts,
+            Map<GroupName, TrueLog> logs,
+            LongFunction<AppliedEntries> applied,
+            Sightings sightings) {
+        this.applied = applied;
         this.cuts = cuts;
         this.logs = logs;
         this.sightings = sightings;
@@ -143,12 +150,12 @@ final class WholeTransactions {
         }
         staged.forEach((part, offsets) -> {
             boolean commits = check(group, part);
-            BiConsumer<Long, Long> input = (groupId, offset) -> {
-                noteInput(new Name(part.producerId, part.number), groupId, offset);
-                if (commits) {
-                    checkInput(groupId, offset);
-                }
-            };
+            BiConsumer<Long, Long> input = (groupId, offset) -> checkInput(
+                    new Name(part.producerId, part.number),
+                    commits,
+                    applied.apply(group.groupId()).millisOf(part.entries.get(0)),
+                    groupId,
+                    offset);
             if (offsets instanceof Command.Commit commit) {
                 commit.offsets().forEach(each -> input.accept(each.partition(), each.offset()));
             } else {
@@ -157,22 +164,22 @@ final class WholeTransactions {
         });
     }
 
-    private void noteInput(Name name, long groupId, long offset) {
-        logs.entrySet().stream()
-                .filter(log -> log.getKey().groupId() == groupId)
-                .flatMap(log -> log.getValue().entries().stream())
-                .filter(entry -> entry.nextOffset() >= offset)
+    /** @param stagedMillis the true time of the offset. A client may stage one that its partition reaches only later */
+    private void checkInput(Name name, boolean commits, long stagedMillis, long groupId, long offset) {
+        logs.forEach((input, log) -> log.entries().stream()
+                .filter(entry -> input.groupId() == groupId && offset > 0 && entry.nextOffset() >= offset)
                 .findFirst()
-                .ifPresent(last -> inputMillis.put(name, last.timestampMillis()));
-    }
-
-    private void checkInput(long groupId, long offset) {
-        cuts.forEach((input, cut) -> require(
-                input.groupId() != groupId || cut.nextOffset() >= offset,
-                Invariant.RESTORED_OFFSET_HAS_ITS_INPUT,
-                "a restore commits the offset %d of %s, and cuts that at offset %d",
-                offset,
-                input,
-                cut.nextOffset()));
+                .filter(last -> applied.apply(groupId).millisOf(last) <= stagedMillis)
+                .ifPresent(last -> {
+                    inputMillis.put(name, last.timestampMillis());
+                    TrueLog cut = Objects.requireNonNull(cuts.get(input));
+                    require(
+                            !commits || cut.nextOffset() >= offset,
+                            Invariant.RESTORED_OFFSET_HAS_ITS_INPUT,
+                            "a restore commits the offset %d of %s, and cuts that at offset %d",
+                            offset,
+                            input,
+                            cut.nextOffset());
+                }));
     }
 }

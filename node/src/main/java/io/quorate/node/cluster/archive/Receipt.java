@@ -21,6 +21,9 @@ import java.util.regex.Pattern;
  */
 public record Receipt(long number, long random, long untilMillis) {
 
+    /** A receipt covers the time up to this long before its round began, because the clocks of two leaders may differ so much. */
+    public static final long SKEW_MILLIS = 1_000;
+
     private static final String MAGIC = "QRTRCPT\n";
     private static final Pattern NAME = Pattern.compile("(\\d{12})-([0-9a-f]{16})-(\\d{1,18})");
 

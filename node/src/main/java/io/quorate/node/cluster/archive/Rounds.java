@@ -22,9 +22,6 @@ import java.util.stream.Stream;
  */
 final class Rounds {
 
-    /** A round covers the time up to this long before it began, because the clocks of two leaders may differ so much. */
-    private static final long SKEW_MILLIS = 1_000;
-
     private static final class Progress {
         ArchiveRound wanted = ArchiveRound.getDefaultInstance();
         Vouch vouched;
@@ -78,7 +75,7 @@ final class Rounds {
         ArchiveRound round = ArchiveRound.newBuilder()
                 .setTerm(term)
                 .setNumber(++number)
-                .setUntilMs(context.time().millis() - SKEW_MILLIS)
+                .setUntilMs(context.time().millis() - Receipt.SKEW_MILLIS)
                 .build();
         for (long groupId : groupIds) {
             // A group that the last round did not know had no entries then.

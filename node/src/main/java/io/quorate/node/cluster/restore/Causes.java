@@ -99,7 +99,7 @@ final class Causes {
         for (Parts.OfGroups group : groups) {
             for (Parts.Input input : group.inputs()) {
                 Parts.OfPartition read = partitions.get(input.groupId());
-                // A client may commit any offset, also one that its partition never reaches.
+                // A client may commit any offset, also one that its partition reaches only later. That is no cause.
                 if (read != null && input.index() <= group.cut.index()) {
                     hasMoved |= read.cut.keep(read.stableIndexes.getOrDefault(input.offset(), 0L));
                 }

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.restore;
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
@@ -97,6 +98,16 @@ final class LogCut {
         return vouched.isPresent();
     }
 
+    /**
+     * During the scan: whether the present entry is early enough to be the cause of one that is stamped by the time. The archive
+     * has all causes of such an entry too.
+     */
+    boolean mayBeCause() {
+        long skewMillis =
+                Math.min(Receipt.SKEW_MILLIS, Math.max(0, folder.untilMillis() - atMillis) + Receipt.SKEW_MILLIS / 2);
+        return stampMillis - atMillis <= skewMillis;
+    }
+
     /** Moves the cut forward to an entry that the reader has seen. Returns whether it has moved. */
     boolean keep(long entryIndex) {
         boolean moves = entryIndex > index;
@@ -115,6 +126,7 @@ final class LogCut {
         // The snapshot would hide effects whose causes lie after the time.
         ArchiveManifest start = reader.map(any -> log.manifestNear(atMillis - NEAR_MILLIS, index))
                 .filter(earlier -> log.reachFrom(earlier.snapshotIndex()) >= index)
+                .or(() -> reader.flatMap(any -> log.oldestManifestFor(index)))
                 .orElse(near);
         nextOffsets.put(start.snapshotIndex(), start.snapshotOffset());
         reader.ifPresent(found -> log.snapshotOf(start).map(GroupLog::toGroup).ifPresent(found::restore));

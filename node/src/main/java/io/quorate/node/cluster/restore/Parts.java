@@ -94,7 +94,7 @@ abstract class Parts implements LogCut.Reader {
         /** The offsets that consumers have staged, and that the stable offset has not reached yet. */
         private final NavigableSet<Long> awaited;
 
-        /** By staged offset: the first entry after which all records before it are decided. */
+        /** By staged offset: the first entry after which all records before it are decided, or else are there. */
         final Map<Long, Long> stableIndexes = new TreeMap<>();
 
         OfPartition(LogCut cut, NavigableSet<Long> stagedOffsets) {
@@ -126,6 +126,14 @@ abstract class Parts implements LogCut.Reader {
             if (transaction != null) {
                 add(transaction, entry.index());
             }
+            if (cut.mayBeCause()) {
+                noteInputs(entry);
+            }
+        }
+
+        private void noteInputs(LogEntry entry) {
+            awaited.subSet(entry.baseOffset(), false, entry.nextOffset(), true)
+                    .forEach(offset -> stableIndexes.put(offset, entry.index()));
             long stable = replay.transactions().stableOffset(entry.nextOffset());
             while (!awaited.isEmpty() && awaited.first() <= stable) {
                 stableIndexes.put(awaited.pollFirst(), entry.index());

@@ -20,6 +20,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
@@ -176,6 +178,20 @@ public final class ArchivedLog {
             throw missing("no manifest and packs that lead up to index " + index);
         }
         return ArchiveManifest.NONE;
+    }
+
+    /** Like {@link #manifestFor}, with the longest tail. */
+    public Optional<ArchiveManifest> oldestManifestFor(long index) {
+        Set<String> names = new TreeSet<>(items.stream().map(Item::name).toList());
+        return items.stream()
+                .filter(item -> item.isManifest()
+                        && item.at().lastIndex() <= index
+                        && reachFrom(item.at().firstIndex()) >= index)
+                .map(item -> ArchiveManifest.get(shelf, item.name()))
+                // One that was written late may have outlived its snapshot.
+                .filter(manifest ->
+                        manifest.snapshot().stream().allMatch(at -> names.contains(at.name(Manifest.SNAPSHOT_SUFFIX))))
+                .findFirst();
     }
 
     /**
