@@ -55,10 +55,14 @@ final class Rebase {
         return held.sweptOffset() > archived.sweptOffset() || !keptNames(held).equals(keptNames(archived));
     }
 
+    /** A replica may take a trimmed leader's snapshot, and a recovery may end its log before the entry of that trim. */
+    private long lowWatermark() {
+        long firstOffset = replica.store().firstOffset();
+        return Math.max(replica.lowWatermark(), firstOffset > replica.base().floor() ? firstOffset : 0);
+    }
+
     private List<String> keptNames(Manifest manifest) {
-        return manifest.packsAfter(replica.lowWatermark()).stream()
-                .map(Pack::name)
-                .toList();
+        return manifest.packsAfter(lowWatermark()).stream().map(Pack::name).toList();
     }
 
     /**
@@ -71,7 +75,7 @@ final class Rebase {
         archived.base()
                 .packs()
                 .forEach(pack -> known.put(pack.name(), pack.location().orElseThrow()));
-        Manifest held = replica.base().manifest().trimmedTo(replica.lowWatermark());
+        Manifest held = replica.base().manifest().trimmedTo(lowWatermark());
         List<Pack> packs = new ArrayList<>();
         for (Pack pack : held.packs()) {
             if (!known.containsKey(pack.name())) {
@@ -122,7 +126,7 @@ final class Rebase {
     /** Adds the snapshot from which a new replica would begin. An older one than the archive's may have lost its tail. */
     private void finish(
             ArchiveManifest next, Consumer<Optional<ArchiveManifest>> then, Consumer<StorageException> onFailed) {
-        long keepFromOffset = replica.keepFromOffset();
+        long keepFromOffset = Math.max(replica.keepFromOffset(), lowWatermark());
         leader.onLog(
                 store -> store.snapshotUpTo(keepFromOffset),
                 found -> {
@@ -136,7 +140,8 @@ final class Rebase {
                     } else {
                         Location at = leader.nextLocation(0, snapshot.last().index());
                         Manifest base = next.base();
-                        Manifest raised = base.withPacks(base.packs(), Math.max(base.floor(), snapshot.nextOffset()));
+                        Manifest raised = base.withPacks(base.packs(), Math.max(base.floor(), snapshot.nextOffset()))
+                                .trimmedTo(lowWatermark());
                         leader.onBucket(
                                 () -> {
                                     ArchiveManifest.putSnapshot(leader.shelf(), at, snapshot);
