@@ -3,6 +3,7 @@ package io.quorate.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.internal.v1.ArchiveReceipt;
@@ -12,6 +13,7 @@ import io.quorate.node.api.TopicRestore;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.restore.Folder;
+import io.quorate.node.cluster.restore.RestorePoint;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.replica.Replica;
@@ -298,6 +300,49 @@ class ArchiveTest {
                         .orElseThrow()
                         .get(Receipt.shelfOf(bucket, archived.state().getFolder()))));
         assertEquals(folder, archived.state().getFormers(0).getFolder());
+    }
+
+    @Test
+    @DisplayName(
+            "states no time before a new folder had a topic, although that topic is deleted before the first receipt")
+    void deletedBeforeFirstReceipt() {
+        create(TopicSettings.DEFAULT);
+        write(70);
+        cluster.trim(TABLE, 65).value();
+        cluster.poll("the trim", () -> cluster.all().stream().allMatch(node -> firstOffsetOn(node) > 0));
+        MemoryBucket second = new MemoryBucket("memory://second");
+        cluster.all().forEach(VirtualNode::kill);
+        cluster.all().forEach(node -> node.bucket = second);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.poll("a manifest", () -> second.objects.keySet().stream().anyMatch(key -> key.endsWith(".manifest")));
+        assertEquals(List.of(), Folder.list(second));
+
+        cluster.delete(TABLE.topic()).value();
+        cluster.poll("a receipt", () -> !Folder.list(second).isEmpty());
+
+        Folder folder = Folder.list(second).get(0);
+        assertEquals(
+                folder.untilMillis(),
+                RestorePoint.find(folder, OptionalLong.empty(), RestorePoint.Workers.ONE)
+                        .millis());
+    }
+
+    @Test
+    @DisplayName("passes its verification, although an expired manifest has outlived its objects")
+    void lateManifest() {
+        create(TopicSettings.DEFAULT);
+        write(40);
+        archived.awaitReceipt();
+        String key = log().shelf().keyOf(log().newestManifest().name());
+        byte[] manifest = bucket.objects.get(key);
+        write(60);
+        cluster.trim(TABLE, 95).value();
+        cluster.run(ArchivedCluster.KEEP_MILLIS * 5 / 4);
+
+        assertNull(bucket.objects.put(key, manifest));
+
+        assertEquals(List.of(), archived.faults());
     }
 
     @Test

@@ -51,10 +51,17 @@ final class Rounds {
     private long nextGroupId;
     private long number;
 
+    /** A restore to an earlier time needs a group that was deleted since, and whose archive may not reach back to that. */
+    private long deletedWholeSinceMillis;
+
     Rounds(MetadataStateMachine registry, ReplicaContext context, long term) {
         this.registry = registry;
         this.context = context;
         this.term = term;
+        // A group that is deleted before the first round still counts for its time.
+        registry.allPartitions()
+                .forEach(
+                        partition -> groups.put(partition.groupId(), new Progress(vouchOf(partition.groupId(), last))));
     }
 
     void beginForAll() {
@@ -97,11 +104,23 @@ final class Rounds {
 
     /** The groups that have not finished their round. */
     List<GroupName> awaited() {
-        groups.keySet().removeIf(groupId -> nameOf(groupId).isEmpty());
+        groups.keySet().stream()
+                .filter(groupId -> nameOf(groupId).isEmpty())
+                .toList()
+                .forEach(this::forget);
         return groups.entrySet().stream()
                 .filter(group -> !group.getValue().hasFinished(group.getValue().wanted))
                 .flatMap(group -> nameOf(group.getKey()).stream())
                 .toList();
+    }
+
+    private void forget(long groupId) {
+        Vouch vouched = Objects.requireNonNull(groups.remove(groupId)).vouched;
+        // A new folder may have begun with a copy of the group's base at any time until now.
+        boolean isUnknown =
+                vouched.getEnd().getIndex() == 0 && registry.archive().getUntilMs() == 0;
+        deletedWholeSinceMillis =
+                Math.max(deletedWholeSinceMillis, isUnknown ? context.time().millis() : vouched.getWholeSinceMs());
     }
 
     Vouch wantedOf(GroupName awaited) {
@@ -131,6 +150,9 @@ final class Rounds {
                 .filter(round -> round.getNumber() > roundNumber)
                 .filter(round -> groups.values().stream()
                         .allMatch(group -> group.vouched.getWholeSinceMs() <= round.getUntilMs()))
+                // A time from the future comes from a wrong clock, and would stop all receipts.
+                .filter(round -> deletedWholeSinceMillis <= round.getUntilMs()
+                        || deletedWholeSinceMillis > context.time().millis() + Receipt.SKEW_MILLIS)
                 .map(round -> new Finished(
                         round,
                         nextGroupId,

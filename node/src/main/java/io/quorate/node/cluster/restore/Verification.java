@@ -90,13 +90,16 @@ public final class Verification {
         BucketShelf shelf = log.shelf();
         Set<String> seen = new TreeSet<>();
         long reach = log.reachFrom(0);
+        StepName oldestKept = oldestKept(log);
         for (ArchivedLog.Item item :
                 log.items().stream().filter(ArchivedLog.Item::isManifest).toList()) {
             long reachBefore = reach;
             check(shelf, item.name(), () -> {
                 ArchiveManifest manifest = ArchiveManifest.get(shelf, item.name());
                 listener.onRead(item.bytes());
-                checkNamed(shelf, manifest, seen);
+                if (item.at().step().compareTo(oldestKept) >= 0) {
+                    checkNamed(shelf, manifest, seen);
+                }
                 // Nothing need lead up to a manifest that has expired, or to index 1, where a restored topic begins.
                 if (manifest.snapshotIndex() > Math.max(1, reachBefore)
                         && manifest.madeMillis() > Math.max(folder.fromMillis(), keptFromMillis)) {
@@ -119,6 +122,16 @@ public final class Verification {
                         pack.name(),
                         () -> readPack(shelf, pack.at(), pack.at().step(), 0, pack.bytes()));
             }
+        }
+    }
+
+    /** An older manifest may outlive its objects, if its upload was late or their deletion was interrupted. */
+    private StepName oldestKept(ArchivedLog log) {
+        try {
+            return log.manifestNear(keptFromMillis).base().name();
+        } catch (StorageException fault) {
+            // Each manifest is read again, and the fault is judged then.
+            return ArchiveManifest.NONE.base().name();
         }
     }
 
