@@ -3,6 +3,7 @@ package io.quorate.sim.archive;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
@@ -10,22 +11,42 @@ import io.quorate.sim.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** All that any replica of one group has applied, in all its histories. They form a tree, which forks at each break. */
 final class AppliedEntries {
     /** @param millis the true time at which the first replica has applied it */
     record Applied(LogEntry entry, EntryId previous, long millis) {}
 
+    /** An entry in one history. Its id alone does not tell that, because the substitute of a lost entry has a guessed term. */
+    private static final class Link {
+        final Applied applied;
+        final @Nullable Link parent;
+
+        Link(Applied applied, @Nullable Link parent) {
+            this.applied = applied;
+            this.parent = parent;
+        }
+    }
+
     private final long groupId;
-    private final Map<EntryId, Applied> entries = new HashMap<>();
+    private final Map<EntryId, Link> entries = new HashMap<>();
+
+    /** The first state that a replica has encoded after each entry, in the present life. */
     private final Map<EntryId, Payload> states = new HashMap<>();
+
+    /** Those of all replicas and lives. */
+    private final Set<Map.Entry<EntryId, Payload>> allStates = new HashSet<>();
+
+    /** The lowest index for which a replica has applied a substitute. From there on, the states of replicas may differ. */
+    private long lostIndex = Long.MAX_VALUE;
 
     /** The ends of snapshots that no replica has taken, such as the first one of a restored topic. */
     private final Set<EntryId> origins = new LinkedHashSet<>(List.of(EntryId.NONE));
@@ -44,13 +65,22 @@ final class AppliedEntries {
     }
 
     void onApplied(Applied applied) {
-        if (entries.putIfAbsent(applied.entry().id(), applied) == null) {
+        LogEntry entry = applied.entry();
+        Link parent = entries.get(applied.previous());
+        Link known = entries.get(entry.id());
+        if (known == null) {
             recent.add(applied);
+        } else if (known.parent != parent || !known.applied.entry().equals(entry)) {
+            lostIndex = Math.min(lostIndex, entry.index());
+        }
+        if (known == null || known.parent != parent) {
+            entries.put(entry.id(), new Link(applied, parent));
         }
     }
 
     void onSnapshot(EntryId last, Payload state) {
         states.putIfAbsent(last, state);
+        allStates.add(Map.entry(last, state));
     }
 
     void onNewLife() {
@@ -60,11 +90,22 @@ final class AppliedEntries {
     }
 
     long millisOf(LogEntry entry) {
-        return Objects.requireNonNull(entries.get(entry.id())).millis();
+        return Objects.requireNonNull(entries.get(entry.id())).applied.millis();
     }
 
-    Optional<Payload> stateAfter(EntryId last) {
-        return Optional.ofNullable(states.get(last));
+    boolean isStateAfter(EntryId last, Payload state) {
+        return states.getOrDefault(last, state).equals(state)
+                || (last.index() >= lostIndex && allStates.contains(Map.entry(last, state)));
+    }
+
+    /** The highest trim that a break has given up. A replica may have got the trimmed base or log without that entry. */
+    long lostLowWatermark(TrueLog log) {
+        long term = log.entries().isEmpty() ? 0 : log.at(log.lastIndex()).term();
+        List<LogEntry> lost = entries.values().stream()
+                .map(link -> link.applied.entry())
+                .filter(entry -> Breaks.lieBetween(entry.term(), term) && !log.has(entry.id()))
+                .toList();
+        return new TrueLog(EntryId.NONE, lost).lowWatermark();
     }
 
     /** The newest such entry of the present life. */
@@ -90,9 +131,9 @@ final class AppliedEntries {
     TrueLog upTo(EntryId last) {
         List<LogEntry> log = new ArrayList<>();
         EntryId id = last;
-        for (Applied applied = entries.get(id); applied != null; applied = entries.get(id)) {
-            log.add(applied.entry());
-            id = applied.previous();
+        for (Link link = entries.get(id); link != null; link = link.parent) {
+            log.add(link.applied.entry());
+            id = link.applied.previous();
         }
         require(
                 origins.contains(id),

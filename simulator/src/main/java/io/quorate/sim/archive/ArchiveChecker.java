@@ -87,6 +87,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     /** Times that a random draw would hardly hit, and whether each is still to be restored. */
     private final Map<Long, Boolean> aimedTimes = new TreeMap<>();
 
+    /** By its end: the last receipt's time before each gap that an accepted loss has left in the present life. */
+    private final Map<Long, Long> lossGaps = new TreeMap<>();
+
     /** That of the newest receipt of the present life; 0 if it has none. */
     private long folder;
 
@@ -151,6 +154,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         bucket.direct().list("", "").forEach(entry -> closed.add(entry.name()));
         groups.values().forEach(AppliedEntries::onNewLife);
         atLastManifest.clear();
+        lossGaps.clear();
         folder = 0;
         untilMillis = 0;
     }
@@ -158,6 +162,11 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     /** Whether a disk was low, so that entries may have been deleted before they were archived. */
     public boolean mayHaveGaps() {
         return mayHaveGaps;
+    }
+
+    /** Whether a group has given up entries, and has archived its new history only after this time. */
+    public boolean isInGapOfLoss(long millis) {
+        return lossGaps.entrySet().stream().anyMatch(gap -> gap.getValue() < millis && millis < gap.getKey());
     }
 
     // ---- the nodes
@@ -239,6 +248,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             if (isAnswered) {
                 manifests.onAnswered(shelf, node);
             }
+            noteGapOfLoss(shelf, name);
             long term = applied.last(any -> true).term();
             if (StepName.ofFile(name).orElseThrow().generation() < term) {
                 sightings.met(RareState.MANIFEST_OF_DEPOSED_LEADER);
@@ -246,6 +256,16 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 atLastManifest.put(shelf.keyOf(""), ArchivedLog.list(shelf));
             }
             onChanged(key);
+        }
+    }
+
+    private void noteGapOfLoss(BucketShelf shelf, String name) {
+        long generation = StepName.ofFile(name).orElseThrow().generation();
+        ArchiveManifest manifest = ArchiveManifest.get(shelf, name);
+        if (manifest.wholeSinceMillis() == manifest.madeMillis()
+                && ArchivedLog.list(shelf).items().stream()
+                        .anyMatch(item -> Breaks.lieBetween(item.at().step().generation(), generation))) {
+            lossGaps.putIfAbsent(manifest.madeMillis(), untilMillis);
         }
     }
 
@@ -315,8 +335,11 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
                     @Override
                     public void onGap(long groupId, long untilMillis) {
-                        throw Violation.of(
-                                Invariant.KEPT_TIME_IS_RESTORABLE, "the verification finds a gap in %d", groupId);
+                        require(
+                                lossGaps.containsKey(untilMillis),
+                                Invariant.KEPT_TIME_IS_RESTORABLE,
+                                "the verification finds a gap in %d",
+                                groupId);
                     }
                 });
     }
@@ -362,7 +385,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         try {
             check(RestorePoint.find(life, atMillis, RestorePoint.Workers.ONE));
         } catch (RecoveryRefusedException refused) {
-            if (!mayHaveGaps) {
+            if (!mayHaveGaps && atMillis.stream().noneMatch(this::isInGapOfLoss)) {
                 throw unrestorable(life, atMillis, refused);
             }
             sightings.met(RareState.TIME_IN_GAP_REFUSED);
@@ -394,6 +417,11 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         Map<GroupName, TrueLog> logs = new LinkedHashMap<>();
         for (GroupCut cut : point.cuts()) {
             AppliedEntries applied = appliedIn(cut.name().groupId());
+            // The first snapshot of a restored topic is in the bucket before any replica has it.
+            point.registry()
+                    .restores()
+                    .of(cut.name().topic())
+                    .ifPresent(restore -> applied.onRestored(new EntryId(restore.getTerm(), 1)));
             TrueLog log = restores.check(cut, applied);
             logs.put(cut.name(), log);
             // A topic that is deleted may lack its last interval.

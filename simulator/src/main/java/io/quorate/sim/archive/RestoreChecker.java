@@ -69,14 +69,14 @@ final class RestoreChecker {
                     original);
         }
         snapshot.ifPresent(found -> require(
-                applied.stateAfter(start).orElse(found.state()).equals(found.state())
+                applied.isStateAfter(start, found.state())
                         && found.nextOffset() <= cut.manifest().base().floor(),
                 Invariant.ARCHIVE_HAS_THE_HISTORY,
                 "the archive of %s has a wrong snapshot of %s",
                 cut.name(),
                 start));
         if (checked.add(cut.log().shelf().keyOf(cut.manifest().name()))) {
-            checkBase(cut, log.upTo(cut.manifest().base().lastEntry().index()));
+            checkBase(cut, log.upTo(cut.manifest().base().lastEntry().index()), applied);
         }
         return log;
     }
@@ -87,13 +87,13 @@ final class RestoreChecker {
     }
 
     /** @param log ends with the base's last entry */
-    private void checkBase(GroupCut cut, TrueLog log) {
+    private void checkBase(GroupCut cut, TrueLog log, AppliedEntries applied) {
         Manifest manifest = cut.manifest().base();
         if (manifest.floor() == 0 || log.origin().index() > 0) {
             return;
         }
         require(
-                manifest.startOffset() <= log.lowWatermark(),
+                manifest.startOffset() <= log.lowWatermark() || manifest.startOffset() <= applied.lostLowWatermark(log),
                 Invariant.ARCHIVE_HAS_THE_HISTORY,
                 "the archive of %s begins at offset %d, above the low-water mark %d",
                 cut.name(),

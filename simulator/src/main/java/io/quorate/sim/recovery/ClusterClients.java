@@ -25,6 +25,9 @@ import java.util.TreeSet;
 final class ClusterClients {
     private static final int SAMPLED_RECORDS = 4;
 
+    /** A deletion waits for up to two seconds until its topic is archived. */
+    private static final int DELETION_MILLIS = 2_500;
+
     /** The records that were promised at some time, by partition and offset. */
     record Promises(Map<TopicPartition, SortedMap<Long, Payload>> records) {
         static final Promises NONE = new Promises(Map.of());
@@ -37,6 +40,7 @@ final class ClusterClients {
     private final SortedMap<TopicPartition, Users> all = new TreeMap<>();
     private final Map<Long, TopicPartition> byGroupId = new TreeMap<>();
     private final Set<String> deleted = new TreeSet<>();
+    private long deletedByMillis;
 
     /** The partitions that the registry had at the last look. */
     private List<Users> present = List.of();
@@ -82,6 +86,14 @@ final class ClusterClients {
 
     void onDeletionAsked(String topic) {
         deleted.add(topic);
+        deletedByMillis = cluster.time.nowMillis() + DELETION_MILLIS;
+    }
+
+    boolean mayDeletionWaitForArchive() {
+        return cluster.time.nowMillis() < deletedByMillis
+                && present().stream()
+                        .anyMatch(
+                                clients -> deleted.contains(clients.partition().topic()));
     }
 
     /** Lets some clients send a request. */

@@ -95,7 +95,9 @@ final class OperatorArchive {
                 Math.max(wholeMillis, cluster.wallMillis() - checker.bucket().keepMillis() + 1);
         Optional<RestoreRequest.Time> at = Optional.of(checker.untilMillis() - from)
                 .filter(span -> span > 0 && !checker.mayHaveGaps() && cluster.oneIn(2))
-                .map(span -> new RestoreRequest.Time(from + cluster.prng.nextInt(span.intValue()), "then"));
+                .map(span -> from + cluster.prng.nextInt(span.intValue()))
+                .filter(millis -> !checker.isInGapOfLoss(millis))
+                .map(millis -> new RestoreRequest.Time(millis, "then"));
         List<Integer> nodes = cluster.some(
                 founders, IntStream.rangeClosed(1, founders).boxed().toList());
         offline.restoreFromArchive(
@@ -113,9 +115,11 @@ final class OperatorArchive {
         if (tiers && cluster.oneIn(2)) {
             restoring.deleteSource();
         }
-        checker.bucket().setCalm(!tiers);
-        restoring.restore(tiers ? 2 : 0);
-        checker.bucket().setCalm(true);
+        if (tiers) {
+            restoring.restoreWithFaults(checker.bucket());
+        } else {
+            restoring.restore(0, () -> {});
+        }
         restoring.deleteSource();
         String objects =
                 BucketShelf.nameOf(cluster.registry().orElseThrow().archive().getFolder())

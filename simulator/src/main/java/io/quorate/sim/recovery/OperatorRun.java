@@ -421,6 +421,9 @@ public final class OperatorRun {
         if (cluster.leaderOf(GroupName.METADATA.groupId()).isEmpty()) {
             return Optional.of("the registry has no leader");
         }
+        if (archive.isPresent() && clients.mayDeletionWaitForArchive()) {
+            return Optional.of("a deletion may wait for the archive");
+        }
         MetadataStateMachine registry = cluster.registry().orElseThrow();
         return Stream.of(
                         registry.movingGroups().stream().map(groupId -> "group " + groupId + " moves"),

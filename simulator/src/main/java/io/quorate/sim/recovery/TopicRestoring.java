@@ -5,10 +5,12 @@ import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicRestore;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.metadata.Restores;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.machine.UncheckedNode;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +19,12 @@ import java.util.SortedMap;
 /** Ends a run: the operator restores a topic under another name, while nodes die and the bucket fails. */
 final class TopicRestoring {
     private static final int KILLS_ONE_IN = 12;
+
+    /** A plan fails with any of its calls, so a long one succeeds only once the bucket is calm. */
+    private static final int FAULTY_MILLIS = 10_000;
+
+    /** The time of a node is at most this far ahead. */
+    private static final int SKEW_MILLIS = 1_000;
 
     private final UncheckedCluster cluster;
     private final Faults faults;
@@ -44,14 +52,29 @@ final class TopicRestoring {
         });
     }
 
+    /** A bit that flips in transit fails the restore, and the operator does as its refusal says. No later one may fail. */
+    void restoreWithFaults(SimulatedBucket bucket) {
+        long calmMillis = cluster.wallMillis() + FAULTY_MILLIS;
+        restore(2, () -> {
+            bucket.setCalm(cluster.wallMillis() >= calmMillis);
+            cluster.registry()
+                    .flatMap(registry -> registry.restores().unfinished(name))
+                    .filter(restore -> !Restores.isRunning(restore) && restore.getBeganMs() < calmMillis + SKEW_MILLIS)
+                    .ifPresent(
+                            failed -> cluster.atAll(node -> node.deleteTopic(name, failed.getGroupId(), answer -> {})));
+        });
+        bucket.setCalm(true);
+    }
+
     /** @param kills how many nodes may die meanwhile */
-    void restore(int kills) {
+    void restore(int kills, Runnable beforeEachRequest) {
         TopicRestore.Request request =
                 new TopicRestore.Request(source.partition().topic(), name, 0, TopicSettings.Change.NONE, false);
         cluster.note(0, "> " + request);
         List<UncheckedNode> victims =
                 new ArrayList<>(cluster.some(Math.min(kills, cluster.up().size()), cluster.up()));
         cluster.await("the restore of " + name, () -> {
+            beforeEachRequest.run();
             if (!victims.isEmpty() && cluster.oneIn(KILLS_ONE_IN)) {
                 faults.kill(victims.get(0));
                 faults.start(victims.remove(0));
