@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.archive;
 
+import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.LogEntry;
@@ -176,6 +177,9 @@ public final class ArchivedRun implements Workload.Addition {
         if (checker.receipts() == receiptsBefore || (awaitsTime && checker.untilMillis() < finishedMillis)) {
             return List.of("no receipt follows");
         }
+        if (nodes.stream().anyMatch(ArchivedRun::hasDamagedBase)) {
+            return List.of("a base is not repaired");
+        }
         if (obsolete.isEmpty()) {
             obsolete = Optional.of(awaitsDeletions && areRight(nodes) ? checker.findObsolete() : List.of());
         }
@@ -187,6 +191,14 @@ public final class ArchivedRun implements Workload.Addition {
                                 .flatMap(group -> whyNotErased(group).or(() -> whyNotTrimmed(group)).stream()))
                 .limit(1)
                 .toList();
+    }
+
+    /** Tiering gives a base also to a topic that is not compacted. */
+    private static boolean hasDamagedBase(SimulatedNode node) {
+        return node.api().filter(api -> node.isInService()).stream()
+                .flatMap(api -> api.view().localGroups().stream())
+                .flatMap(group -> group.compaction().stream())
+                .anyMatch(status -> status.obstacle() == CompactionStatus.Obstacle.DAMAGED);
     }
 
     /** The replicas have kept trimmed entries for the archive, and must now let them go. */

@@ -112,10 +112,13 @@ final class RestoreChecker {
                 .flatMap(batch -> recordsOf(batch, lost).stream())
                 .filter(record -> record.offset() >= manifest.startOffset())
                 .toList();
-        Predicate<Written> mayBeGone =
+        BitSet aborted = abortedOffsets(log);
+        // Compaction makes no pack of records that are all aborted, so a base of verbatim packs may lack those.
+        Predicate<Written> mayBeDropped =
                 manifest.packs().stream().allMatch(Pack::isVerbatim) && manifest.sweptOffset() == 0
-                        ? record -> false
-                        : compactedAway(log, written, manifest).or(record -> lost.length() > record.offset());
+                        ? record -> aborted.get((int) record.offset())
+                        : compactedAway(aborted, written, manifest).or(record -> lost.length() > record.offset());
+        Predicate<Written> mayBeGone = mayBeDropped.and(record -> !isInVerbatimPack(record.offset(), manifest));
         for (Written record : written) {
             Written found = stored.get(record.offset());
             require(
@@ -146,12 +149,22 @@ final class RestoreChecker {
         return records;
     }
 
-    private static Predicate<Written> compactedAway(TrueLog log, List<Written> written, Manifest manifest) {
+    private static boolean isInVerbatimPack(long offset, Manifest manifest) {
+        return manifest.packsAfter(offset).stream()
+                .limit(1)
+                .anyMatch(pack -> pack.isVerbatim() && pack.baseOffset() <= offset);
+    }
+
+    private static BitSet abortedOffsets(TrueLog log) {
         BitSet aborted = new BitSet();
         log.transactions().stream()
                 .filter(part -> !part.commits)
                 .flatMap(part -> part.entries.stream())
                 .forEach(batch -> aborted.set((int) batch.baseOffset(), (int) batch.nextOffset()));
+        return aborted;
+    }
+
+    private static Predicate<Written> compactedAway(BitSet aborted, List<Written> written, Manifest manifest) {
         Map<String, Long> latest = new TreeMap<>();
         for (Written record : written) {
             if (record.key() != null && !aborted.get((int) record.offset())) {

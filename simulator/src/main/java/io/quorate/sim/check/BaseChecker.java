@@ -133,6 +133,10 @@ public final class BaseChecker {
     }
 
     private long compactedOffset(Manifest base) {
+        if (base.startOffset() == base.floor() && base.packs().isEmpty()) {
+            // For a member that has lost its base, the floor rises over trimmed records whatever the settings are.
+            return 0;
+        }
         return mayBeTiered
                 ? base.packs().stream()
                         .filter(pack -> !pack.isVerbatim())
