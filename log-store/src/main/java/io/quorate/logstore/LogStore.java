@@ -379,7 +379,12 @@ public final class LogStore implements AutoCloseable {
      * @throws CorruptLogException if the log is known to be damaged; nothing is deleted then
      */
     public boolean trimPrefix(long firstIndexToKeep, long firstOffsetToKeep) {
-        return snapshots.trimPrefix(firstIndexToKeep, firstOffsetToKeep);
+        return trimPrefix(firstIndexToKeep, firstOffsetToKeep, Long.MAX_VALUE);
+    }
+
+    /** Like {@link #trimPrefix(long, long)}. The snapshot from which the log continues must also end by this index. */
+    public boolean trimPrefix(long firstIndexToKeep, long firstOffsetToKeep, long snapshotIndex) {
+        return snapshots.trimPrefix(firstIndexToKeep, firstOffsetToKeep, snapshotIndex);
     }
 
     /**

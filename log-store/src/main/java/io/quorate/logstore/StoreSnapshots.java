@@ -19,7 +19,7 @@ final class StoreSnapshots {
         this.writes = writes;
     }
 
-    boolean trimPrefix(long firstIndexToKeep, long firstOffsetToKeep) {
+    boolean trimPrefix(long firstIndexToKeep, long firstOffsetToKeep, long snapshotIndex) {
         files.damage().checkNone();
         if (files.aliveIfMade().isEmpty()) {
             return false;
@@ -32,7 +32,7 @@ final class StoreSnapshots {
                 if (segments.size() > 1
                         && last < firstIndexToKeep
                         && last <= now.snapshots().covered()
-                        && now.snapshots().hasUpTo(firstOffsetToKeep, last)) {
+                        && now.snapshots().hasUpTo(firstOffsetToKeep, last, snapshotIndex)) {
                     trimmed[0] = now.segments()
                             .trimFirst(firstIndexToKeep, () -> files.damage().prepareTrim(last + 1));
                     now.snapshots().deleteObsolete(now.segments().firstIndex());

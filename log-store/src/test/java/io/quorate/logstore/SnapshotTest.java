@@ -195,6 +195,15 @@ class SnapshotTest extends AbstractSnapshotTest<SimulatedDisk> {
         }
 
         @Test
+        @DisplayName("deletes nothing if the log would then continue only from a snapshot beyond the given index")
+        void keepsAnEarlySnapshot() {
+            store.saveSnapshot(snapshotAt(60));
+            store.saveSnapshot(snapshotAt(110));
+            assertFalse(store.trimPrefix(60, Long.MAX_VALUE, 59));
+            assertTrue(store.trimPrefix(60, Long.MAX_VALUE, 60));
+        }
+
+        @Test
         @DisplayName("returns its first snapshot for an offset that is already trimmed")
         void remembersWhatTheTrimReliedOn() {
             store.saveSnapshot(snapshotAt(60));

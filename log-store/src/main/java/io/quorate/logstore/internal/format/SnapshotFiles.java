@@ -265,12 +265,12 @@ public final class SnapshotFiles {
         return first == null ? new TreeSet<>() : bad.subSet(fromIndex, first);
     }
 
-    /** Whether the first good snapshot from {@code fromIndex} on ends before the record at {@code offset}. */
-    public boolean hasUpTo(long offset, long fromIndex) throws IOException {
+    /** Whether the first good snapshot from {@code fromIndex} on ends before the record at {@code offset}, and by {@code toIndex}. */
+    public boolean hasUpTo(long offset, long fromIndex, long toIndex) throws IOException {
         for (Long index = good.ceiling(fromIndex); index != null; index = good.higher(index)) {
             Optional<End> oldest = endAt(index);
             if (oldest.isPresent()) {
-                return oldest.get().nextOffset() <= offset;
+                return oldest.get().nextOffset() <= offset && index <= toIndex;
             }
         }
         return false;

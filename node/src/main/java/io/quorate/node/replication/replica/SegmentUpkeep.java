@@ -123,11 +123,13 @@ public final class SegmentUpkeep {
     void trim(long keepFromIndex, Consumer<Boolean> onDone) {
         long to = keepingUnarchived(Math.min(keepFromIndex, snapshots.newestSaved() + 1));
         long keepFromOffset = Math.min(replica.keepFromOffset(), pinnedOffset);
+        // A new member begins after a snapshot, and snapshots may have been skipped.
+        long dispensableIndex = lastDispensableIndex();
         trimmingTo = Math.min(to, firstKeptByTrim());
         replica.access()
                 .offload(
                         readExecutor,
-                        log -> log.trimPrefix(to, keepFromOffset),
+                        log -> log.trimPrefix(to, keepFromOffset, dispensableIndex),
                         deleted -> {
                             trimmingTo = 0;
                             if (deleted) {
@@ -163,7 +165,7 @@ public final class SegmentUpkeep {
             return keepFromIndex;
         }
         long lastIndex = firstKeptByTrim() - 1;
-        if (archivedIndex < lastIndex && lastIndex < keepFromIndex && !isAskingArchive) {
+        if (archivedIndex < snapshots.newestSaved() && lastIndex < keepFromIndex && !isAskingArchive) {
             isAskingArchive = true;
             replica.context().archive().orElseThrow().archived().find(replica.name(), lastIndex, index -> {
                 isAskingArchive = false;
