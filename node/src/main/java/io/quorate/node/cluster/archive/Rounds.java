@@ -25,6 +25,8 @@ final class Rounds {
     private static final class Progress {
         ArchiveRound wanted = ArchiveRound.getDefaultInstance();
         Vouch vouched;
+        /** The end of the group's last gap, by this node's clock. */
+        long wholeSinceMillis;
 
         Progress(Vouch vouched) {
             this.vouched = vouched;
@@ -132,6 +134,11 @@ final class Rounds {
         Progress group = groups.get(vouch.getEnd().getGroupId());
         boolean isNews = group != null && vouch.getRound().getTerm() == term && !group.hasFinished(vouch.getRound());
         if (group != null && isNews) {
+            // The gap has ended by now. A later time comes from a wrong clock, and would stop all receipts.
+            boolean isSameGap = vouch.getWholeSinceMs() == group.vouched.getWholeSinceMs();
+            group.wholeSinceMillis = Math.min(
+                    isSameGap ? group.wholeSinceMillis : vouch.getWholeSinceMs(),
+                    context.time().millis() + Receipt.SKEW_MILLIS);
             group.vouched = vouch;
         }
         return isNews;
@@ -148,8 +155,8 @@ final class Rounds {
         return Stream.concat(Stream.of(last), groups.values().stream().map(group -> group.vouched.getRound()))
                 .min(Comparator.comparingLong(ArchiveRound::getNumber))
                 .filter(round -> round.getNumber() > roundNumber)
-                .filter(round -> groups.values().stream()
-                        .allMatch(group -> group.vouched.getWholeSinceMs() <= round.getUntilMs()))
+                .filter(round ->
+                        groups.values().stream().allMatch(group -> group.wholeSinceMillis <= round.getUntilMs()))
                 // A time from the future comes from a wrong clock, and would stop all receipts.
                 .filter(round -> deletedWholeSinceMillis <= round.getUntilMs()
                         || deletedWholeSinceMillis > context.time().millis() + Receipt.SKEW_MILLIS)

@@ -92,15 +92,16 @@ public record ArchiveManifest(
      * Gives this content its place after another manifest. One expired ancestor is enough, and so is one for each deletion.
      *
      * @param endsGap whether entries before this content were never archived
+     * @param expiredBefore as a deletion judges it. By a later time, a busy group would forget each ancestor before that has expired
      */
-    ArchiveManifest after(ArchiveManifest predecessor, long nowMillis, boolean endsGap, ArchiveSetup setup) {
+    ArchiveManifest after(
+            ArchiveManifest predecessor, long nowMillis, boolean endsGap, long expiredBefore, ArchiveSetup setup) {
         List<Ancestor> kept = new ArrayList<>(predecessor.lineage());
         int last = kept.size() - 1;
         if (last >= 2 && kept.get(last).madeMillis() - kept.get(last - 2).madeMillis() < setup.deletionMillis()) {
             kept.remove(last - 1);
         }
-        while (kept.size() > MAX_ANCESTORS
-                || (kept.size() > 1 && kept.get(1).madeMillis() < setup.expiredBefore(nowMillis))) {
+        while (kept.size() > MAX_ANCESTORS || (kept.size() > 1 && kept.get(1).madeMillis() < expiredBefore)) {
             kept.remove(0);
         }
         return new ArchiveManifest(

@@ -282,8 +282,8 @@ final class Archiver {
         Manifest base =
                 content.base().successor(leader.nextStep(), replica.appliedId()).trimmedTo(replica.lowWatermark());
         boolean endsGap = content.snapshotIndex() > archivedIndex && !hasEntriesBefore(content);
-        ArchiveManifest next =
-                content.after(manifest, Math.max(time.millis(), time.earliestMillis()), endsGap, node.setup());
+        ArchiveManifest next = content.after(
+                manifest, Math.max(time.millis(), time.earliestMillis()), endsGap, node.expiredBefore(), node.setup());
         if (base.packs().isEmpty()) {
             put(next.withBase(base));
         } else {
@@ -377,9 +377,7 @@ final class Archiver {
 
     private void tellArchived() {
         if (isListed && !isOver() && !replica.isBeingReplaced() && !hasGap()) {
-            // A time from the future comes from a wrong clock, and would stop all receipts.
-            vouches.onArchived(
-                    archivedIndex, manifest.wholeSinceMillis() > time.millis() ? 0 : manifest.wholeSinceMillis());
+            vouches.onArchived(archivedIndex, manifest.wholeSinceMillis());
             replica.upkeep().onArchived(archivedIndex);
         }
     }
