@@ -151,7 +151,7 @@ public final class BaseKeeper {
         gate.checkApplied();
         endOldWork();
         loss.housekeep();
-        if (!local.isInUse() || !isNeeded()) {
+        if (!local.isInUse() || (!isNeeded() && partition.awaitsEntryAfter() == 0)) {
             return;
         }
         if (replica.isRunning() && !replica.isBeingReplaced() && (compacts() || tiering.isPresent())) {

@@ -134,8 +134,8 @@ final class HostedPartition implements HostedReplica {
 
     @Override
     public void housekeep() {
-        if (keeper != null) {
-            replica().run(keeper::housekeep);
+        if (keeper != null || partition.awaitsEntryAfter() > 0) {
+            replica().run(keeper()::housekeep);
         }
         partition.housekeep();
     }

@@ -309,12 +309,21 @@ final class LogTrimmer {
         return Retention.keepFromIndex(replica.store().segments(), lastIndex, replicatedIndex(), base.floor());
     }
 
+    /** A new member gets the trimmed entries that the archive lacks, and skips their snapshots while it catches up. */
+    private boolean hasBacklog() {
+        Replica replica = partition.replica();
+        List<SegmentInfo> segments = replica.store().segments();
+        return replica.upkeep().lastDispensableIndex() != Long.MAX_VALUE
+                && segments.size() > 2
+                && partition.machine().keepFromIndex() >= segments.get(2).baseIndex();
+    }
+
     /** A segment is deleted once two snapshots cover it. The end of the next segment may be a day away. */
     private void coverFirstSegment() {
         Replica replica = partition.replica();
         if (replica.isRunning()
                 && !replica.isBeingReplaced()
-                && firstNeededIndex() > replica.store().firstIndex()) {
+                && (firstNeededIndex() > replica.store().firstIndex() || hasBacklog())) {
             boolean isCovered =
                     replica.upkeep().cover(replica.store().segments().get(0).lastIndex(), 2);
             stuckIndex = isCovered ? 0 : replica.appliedIndex();
