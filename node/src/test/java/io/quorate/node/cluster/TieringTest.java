@@ -446,8 +446,11 @@ class TieringTest {
         awaitObstacle(Obstacle.FAILING);
         assertEquals(0, manifest().remoteBytes());
 
+        cluster.run(200_000);
         archived.bucket.objects.put(key, object);
+        long backMillis = cluster.nowMillis();
         awaitAllRemote();
+        assertTrue(cluster.nowMillis() - backMillis < 3_000, "a long trouble must not delay the next attempt");
         topic.assertEqualTables();
     }
 
