@@ -164,6 +164,39 @@ class HttpServerTest {
         assertResponse(node.send("POST /v1/topics", JSON, "Content-Encoding: gzip"), 415, "uncompressed");
     }
 
+    @ParameterizedTest(name = "{2}")
+    @CsvSource({
+        "POST /v1/topics, application/json, 413",
+        "POST /v1/topics, text/plain, 415",
+        "POST /v1/nothing, application/json, 404",
+        "PUT /v1/topics, application/json, 405"
+    })
+    @DisplayName("gets its refusal to a client that sends the whole body before it reads, and serves it again")
+    void refusedWhileSending(String methodAndPath, String type, int status) throws IOException {
+        node = new ScriptedNode();
+        byte[] moreThanSocketsBuffer = new byte[16 << 20];
+        String headers = "Content-Type: " + type + "\r\nContent-Length: " + moreThanSocketsBuffer.length;
+        Socket closing = node.send(methodAndPath, headers);
+        Socket lasting = node.sendRaw(methodAndPath + " HTTP/1.1\r\nHost: localhost\r\n" + headers + "\r\n\r\n");
+
+        closing.getOutputStream().write(moreThanSocketsBuffer);
+        lasting.getOutputStream().write(moreThanSocketsBuffer);
+        lasting.getOutputStream().write("OPTIONS / HTTP/1.0\r\n\r\n".getBytes(UTF_8));
+
+        assertResponse(closing, status, "\"error\"");
+        assertResponse(lasting, status, "\"error\"", "HTTP/1.1 204");
+    }
+
+    @Test
+    @DisplayName("does not ask for a body that it has refused")
+    void refusedBeforeSending() throws IOException {
+        node = new ScriptedNode();
+
+        Socket asking = node.send("POST /v1/topics", JSON, "Content-Length: 200000", "Expect: 100-continue");
+
+        assertFalse(assertResponse(asking, 413).contains("100 Continue"));
+    }
+
     @Test
     @DisplayName("takes a DELETE whose chunked body is empty, but none that has fields there")
     void emptyChunks() throws Exception {
@@ -201,6 +234,7 @@ class HttpServerTest {
 
         assertTrue(bytesUntilCutOff(node.sendRaw("GET /")) < HttpLimits.HEADER_BYTES);
         assertTrue(bytesUntilCutOff(node.send("POST /v1/topics", JSON, "Content-Length: 99999")) < 99_999);
+        assertTrue(bytesUntilCutOff(node.send("POST /v1/nothing", JSON, "Content-Length: 99999")) < 99_999);
     }
 
     private static int bytesUntilCutOff(Socket slow) {

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -172,7 +173,29 @@ public final class Exchange {
             // At once, or all other uploads of this turn would be refused too.
             client.hold(0);
             problem.describe(response);
-            finish(problem.toLine());
+            send(problem.toLine(), true, () -> {
+                client.await();
+                discardBody();
+            });
+        }
+    }
+
+    /**
+     * Jetty closes a connection whose body is not read, and the kernel then resets it. A client that is still sending
+     * would get that reset instead of its refusal.
+     */
+    private void discardBody() {
+        Content.Chunk chunk = request.read();
+        if (chunk == null) {
+            request.demand(() -> execute(this::discardBody));
+            return;
+        }
+        boolean last = chunk.isLast() || Content.Chunk.isFailure(chunk);
+        chunk.release();
+        if (last) {
+            complete();
+        } else {
+            execute(this::discardBody);
         }
     }
 
@@ -190,11 +213,13 @@ public final class Exchange {
 
     /** Sends the last part of the response. */
     public void finish(ByteString part) {
-        send(part, true, () -> {
-            end();
-            client.await();
-            done.succeeded();
-        });
+        send(part, true, this::complete);
+    }
+
+    private void complete() {
+        end();
+        client.await();
+        done.succeeded();
     }
 
     private void send(ByteString bytes, boolean last, Runnable next) {
