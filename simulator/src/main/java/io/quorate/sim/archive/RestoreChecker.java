@@ -61,7 +61,7 @@ final class RestoreChecker {
         for (LogEntry entry : tail) {
             LogEntry original = log.at(entry.index());
             require(
-                    entry.equals(original) || (entry.id().equals(original.id()) && (isLoss(entry) || isLoss(original))),
+                    entry.equals(original) || isLoss(entry) || isLoss(original),
                     Invariant.ARCHIVE_HAS_THE_HISTORY,
                     "the archive of %s has %s in place of %s",
                     cut.name(),
@@ -81,7 +81,7 @@ final class RestoreChecker {
         return log;
     }
 
-    /** An accepted loss leaves nothing of a command. */
+    /** An accepted loss leaves nothing of a command, and guesses the term. */
     private static boolean isLoss(LogEntry entry) {
         return LossMarker.isOne(entry) || (entry.type() == EntryType.NO_OP && entry.timestampMillis() > 0);
     }

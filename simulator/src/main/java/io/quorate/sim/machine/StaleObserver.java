@@ -2,12 +2,17 @@
 package io.quorate.sim.machine;
 
 import io.quorate.logstore.Damage;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.raft.Membership;
 import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -20,6 +25,10 @@ final class StaleObserver implements ReplicaObserver {
     private final SimulatedNode.World world;
     private final MachineDisk disk;
     private final Optional<Runnable> onLeader;
+
+    /** Partitions with one replica have nobody to ask, so they may lead until a peer has told the node. */
+    private final Set<Long> unreplicated = new HashSet<>();
+
     private final Consumer<Throwable> onThrown;
 
     /**
@@ -40,6 +49,13 @@ final class StaleObserver implements ReplicaObserver {
     }
 
     @Override
+    public void onOpened(long groupId, NodeId member, Membership membership) {
+        if (groupId != GroupName.METADATA.groupId() && membership.electorates().equals(List.of(List.of(member)))) {
+            unreplicated.add(groupId);
+        }
+    }
+
+    @Override
     public void onRaftEvent(long groupId, RaftEvent event) {
         world.trace().fold(event.toString());
         if (world.timeline().isKept()) {
@@ -47,7 +63,7 @@ final class StaleObserver implements ReplicaObserver {
         }
         if (event instanceof RaftEvent.BecameLeader && onLeader.isPresent()) {
             onLeader.get().run();
-        } else if (event instanceof RaftEvent.BecameLeader) {
+        } else if (event instanceof RaftEvent.BecameLeader && !unreplicated.contains(groupId)) {
             world.verdict()
                     .found(new Violation(
                             Invariant.VOTES_ONLY_WITH_ITS_MEMORY,

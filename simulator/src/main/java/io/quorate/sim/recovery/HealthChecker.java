@@ -110,7 +110,7 @@ final class HealthChecker {
                     fragile.put(groupId, fragileSince.getOrDefault(groupId, now));
                 }
             }
-            state.add(List.of(groupId, core.term(), core.membership()));
+            state.add(List.of(groupId, core.term(), highestTerm(groupId), core.membership()));
         }
         absences = absent;
         fragileSince = fragile;
@@ -119,6 +119,15 @@ final class HealthChecker {
             servingSince = now;
         }
         serving = state;
+    }
+
+    /** It rises when a successor campaigns, before the leader hears of that. */
+    private long highestTerm(long groupId) {
+        return cluster.nodes.stream()
+                .flatMap(node -> node.replica(groupId).stream())
+                .mapToLong(replica -> replica.raft().term())
+                .max()
+                .orElse(0);
     }
 
     private boolean isConnected() {
