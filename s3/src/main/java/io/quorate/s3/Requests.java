@@ -90,6 +90,17 @@ final class Requests {
         }
     }
 
+    /**
+     * A store may send the status 200 before it has done the work. If the connection ends then, the library reports a success.
+     *
+     * @param field one that each real result has
+     */
+    static void requireResult(String key, String what, @Nullable Object field) {
+        if (field == null) {
+            throw new BucketException(Kind.ABSENT, key, what + ": the store's answer has no result", null);
+        }
+    }
+
     private static Kind kindOf(int status, String code) {
         if (status == 404) {
             // A missing bucket, or a proxy that knows no such path, says nothing about the object.

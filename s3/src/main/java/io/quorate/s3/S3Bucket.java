@@ -19,6 +19,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CopyObjectResponse;
+import software.amazon.awssdk.services.s3.model.CopyObjectResult;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
@@ -118,10 +120,11 @@ final class S3Bucket implements Bucket {
                             .delimiter("/")
                             .startAfter(start.isEmpty() || token != null ? null : path + start)
                             .continuationToken(token)));
+            Requests.requireResult(path, "cannot list", page.isTruncated());
             page.contents().forEach(object -> found.put(object.key(), object.size()));
             page.commonPrefixes().forEach(child -> found.put(child.prefix(), 0L));
             next = page.nextContinuationToken();
-            if (Boolean.TRUE.equals(page.isTruncated()) && (next == null || next.isEmpty())) {
+            if (page.isTruncated() && (next == null || next.isEmpty())) {
                 throw new BucketException(
                         ArchiveTrouble.Kind.ABSENT,
                         folder,
@@ -158,7 +161,7 @@ final class S3Bucket implements Bucket {
     @Override
     public void copy(String fromKey, String toKey) {
         try {
-            requests.send(
+            CopyObjectResponse copied = requests.send(
                     prefix + fromKey,
                     "cannot copy",
                     longDeadline,
@@ -167,6 +170,8 @@ final class S3Bucket implements Bucket {
                             .destinationBucket(name)
                             .destinationKey(prefix + toKey)
                             .overrideConfiguration(settings -> settings.apiCallTimeout(longDeadline))));
+            CopyObjectResult result = copied.copyObjectResult();
+            Requests.requireResult(prefix + fromKey, "cannot copy", result == null ? null : result.eTag());
         } catch (BucketException failed) {
             if (BucketException.kindOf(failed) == ArchiveTrouble.Kind.REFUSING) {
                 // SeaweedFS calls a missing source a bad argument. A read tells the two apart.

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadResponse;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.NoSuchUploadException;
 
@@ -90,11 +91,12 @@ final class S3Upload implements Shelf.Upload {
             return;
         }
         sendPart();
-        requests.send(
+        CompleteMultipartUploadResponse completed = requests.send(
                 key,
                 WRITE,
                 s3 -> s3.completeMultipartUpload(complete ->
                         complete.bucket(bucket).key(key).uploadId(uploadId).multipartUpload(all -> all.parts(parts))));
+        Requests.requireResult(key, WRITE, completed.eTag());
         uploadId = null;
     }
 

@@ -153,6 +153,30 @@ class S3BucketTest {
         assertFails(Kind.ABSENT, () -> bucket().get("cut", 0, 10));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"list", "copy", "upload"})
+    @DisplayName("is ABSENT if the connection ends after the status 200, before the result")
+    void noResult(String call) {
+        on("/", exchange -> {
+            if (exchange.getRequestURI().toString().matches(".*[?&](uploads|partNumber).*")) {
+                answer(exchange, 200, "<Result><UploadId>id</UploadId></Result>");
+                return;
+            }
+            exchange.getRequestBody().readAllBytes();
+            exchange.sendResponseHeaders(200, 100);
+            exchange.getResponseBody().flush();
+            throw new IOException("the test cuts the connection");
+        });
+
+        assertFails(Kind.ABSENT, () -> {
+            switch (call) {
+                case "list" -> bucket().list("f/", "");
+                case "copy" -> bucket().copy("object", "copy");
+                default -> put(bucket(), (5 << 20) + 1);
+            }
+        });
+    }
+
     @Test
     @DisplayName("is SLOW if an answer trickles, hangs up, and does not interrupt the caller")
     void trickles() {
@@ -200,7 +224,7 @@ class S3BucketTest {
                 bodies.add(exchange.getRequestBody().readAllBytes().length + " "
                         + exchange.getRequestHeaders().getFirst("Content-MD5"));
             }
-            answer(exchange, 200, "<Result><UploadId>id</UploadId></Result>");
+            answer(exchange, 200, "<Result><UploadId>id</UploadId><ETag>tag</ETag></Result>");
         });
 
         put(bucket(), 5 << 20);
@@ -220,8 +244,8 @@ class S3BucketTest {
                         exchange,
                         200,
                         exchange.getRequestURI().getQuery().contains("continuation-token=next")
-                                ? "<R><Contents><Key>p/f/c</Key><Size>2</Size></Contents></R>"
-                                : "<R><Contents><Key>p/f/b</Key><Size>1</Size></Contents><NextContinuationToken>next</NextContinuationToken></R>"));
+                                ? "<R><Contents><Key>p/f/c</Key><Size>2</Size></Contents><IsTruncated>false</IsTruncated></R>"
+                                : "<R><Contents><Key>p/f/b</Key><Size>1</Size></Contents><IsTruncated>true</IsTruncated><NextContinuationToken>next</NextContinuationToken></R>"));
 
         assertEquals(List.of(new Bucket.Entry("b", 1), new Bucket.Entry("c", 2)), bucket().list("f/", "a"));
         assertEquals(2, requests.size());
