@@ -67,9 +67,7 @@ public final class DirectoryBucket implements Bucket {
         return call(key, "cannot write", () -> {
             for (int attempt = 1; ; attempt++) {
                 requireRoot();
-                if (read.contains(topOf(key)) && !disk.exists(topOf(key))) {
-                    throw new IOException("the folder " + topOf(key) + " is gone; mount the directory again");
-                }
+                requireMount(key);
                 try {
                     // Each level is forced, because the node that has created it may not have done so yet.
                     for (int slash = key.indexOf('/'); slash >= 0; slash = key.indexOf('/', slash + 1)) {
@@ -117,6 +115,11 @@ public final class DirectoryBucket implements Bucket {
                 }
             }
             requireRoot();
+            // A leader would take an empty folder for a new archive. Those who list receipts expect that they may be
+            // gone.
+            if (entries.isEmpty() && after.isEmpty()) {
+                requireMount(folder);
+            }
             return entries.stream()
                     .filter(entry -> entry.name().compareTo(after) > 0)
                     .sorted(Comparator.comparing(Entry::name))
@@ -192,6 +195,12 @@ public final class DirectoryBucket implements Bucket {
             throw new IOException("the directory does not exist; create or mount it");
         }
         return root;
+    }
+
+    private void requireMount(String key) throws IOException {
+        if (read.contains(topOf(key)) && !disk.exists(topOf(key))) {
+            throw new IOException("the folder " + topOf(key) + " is gone; mount the directory again");
+        }
     }
 
     private interface Work<T> {

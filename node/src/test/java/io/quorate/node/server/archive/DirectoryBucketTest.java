@@ -74,6 +74,17 @@ class DirectoryBucketTest extends BucketContract {
     }
 
     @Test
+    @DisplayName("whose mount has left an empty directory does not list a folder that it has read as empty")
+    void listsEmptyMountPoint(@TempDir Path elsewhere) throws IOException {
+        put("a/1/pack", bytes(3));
+        bucket.get("a/1/pack", 0, 1);
+        Files.move(root.resolve("a"), elsewhere.resolve("a"));
+
+        assertFails(Kind.ABSENT, () -> bucket.list("a/1/", ""));
+        assertEquals(List.of(), names("a/receipts/", "0"));
+    }
+
+    @Test
     @DisplayName("keeps one whole object if two nodes write the same key at once")
     void shared() {
         try (Shelf.Upload first = bucket.put("a/object");
