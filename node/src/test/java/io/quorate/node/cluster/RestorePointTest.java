@@ -20,11 +20,13 @@ import io.quorate.node.cluster.restore.Folder;
 import io.quorate.node.cluster.restore.GroupCut;
 import io.quorate.node.cluster.restore.RestorePoint;
 import io.quorate.node.cluster.transaction.TransactionReplay;
+import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Base;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.partition.PartitionReplay;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -287,5 +289,24 @@ class RestorePointTest {
             archived.bucket.objects.put(key, object);
         }
         assertTrue(refusals > 5);
+    }
+
+    private ArchivedLog logOfLeft() {
+        return archived.log(VirtualCluster.marks(cluster.leader(left), left).groupId());
+    }
+
+    @ParameterizedTest(name = "after {0} bytes")
+    @ValueSource(ints = {0, 4096})
+    @DisplayName("fails the verification if a pack of the tail ends at the edge of a block,")
+    void shortTail(int bytes) {
+        writeSpaced(3);
+        archived.awaitReceipt();
+        ArchivedLog log = logOfLeft();
+        String key = log.shelf()
+                .keyOf(log.packsByFirstIndex(log.highestIndex() - 1).get(0).name());
+
+        archived.bucket.objects.compute(key, (same, object) -> Arrays.copyOf(object, bytes));
+
+        assertTrue(archived.faults().toString().contains(key));
     }
 }

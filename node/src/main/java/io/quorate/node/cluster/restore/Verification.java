@@ -8,6 +8,7 @@ import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.base.FileCopy;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
@@ -16,6 +17,8 @@ import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -158,13 +161,19 @@ public final class Verification {
     }
 
     private void readPack(BucketShelf shelf, Location at, StepName step, int part, long bytes) {
+        Path path = shelf.pathOf(at.name(Pack.SUFFIX));
+        ByteBuffer piece = ByteBuffer.allocate(0);
         try (Shelf.Download download = shelf.open(at, bytes)) {
             for (long position = 0; position < bytes; position += PIECE_BYTES) {
                 int length = (int) Math.min(PIECE_BYTES, bytes - position);
-                FileCopy.verify(
-                        Pack.nameOf(step, part), shelf.pathOf(at.name(Pack.SUFFIX)), download, position, length);
+                piece = FileCopy.verify(Pack.nameOf(step, part), path, download, position, length)
+                        .asReadOnlyBuffer();
                 listener.onRead(length);
             }
+        }
+        // Only the list tells the size of a pack of the tail.
+        if (!Pack.endsWithRow(piece, step, bytes)) {
+            throw new DamagedBaseException(path, bytes, "the object ends too early", null);
         }
     }
 

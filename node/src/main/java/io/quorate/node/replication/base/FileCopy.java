@@ -39,12 +39,12 @@ public final class FileCopy implements AutoCloseable {
     }
 
     /**
-     * Reads whole blocks of a file that may lie under another name.
+     * Reads the content of whole blocks of a file that may lie under another name.
      *
      * @throws DamagedBaseException if one is damaged
      */
-    public static void verify(String name, Path path, Shelf.Download download, long position, int length) {
-        new BlockReader(name, path, download)
+    public static Payload verify(String name, Path path, Shelf.Download download, long position, int length) {
+        return new BlockReader(name, path, download)
                 .content(
                         position / Blocks.BYTES * Blocks.CONTENT_BYTES,
                         (length + Blocks.BYTES - 1) / Blocks.BYTES * Blocks.CONTENT_BYTES,

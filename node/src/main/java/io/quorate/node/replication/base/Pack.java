@@ -115,6 +115,17 @@ public record Pack(
         return Blocks.startOfBlock(batchBytes);
     }
 
+    /** Whether this content ends with the row of a pack of this size. A file that has lost whole blocks has only valid CRCs. */
+    public static boolean endsWithRow(ByteBuffer content, StepName step, long fileBytes) {
+        if (content.remaining() < ROW_BYTES) {
+            return false;
+        }
+        ByteBuffer row = content.slice(content.limit() - ROW_BYTES, ROW_BYTES);
+        ByteBuffer name = ByteBuffer.allocate(StepName.BYTES);
+        step.write(name);
+        return row.slice(0, StepName.BYTES).equals(name.flip()) && read(row).bytes() == fileBytes;
+    }
+
     static long positionOfRow(long fileBytes) {
         return fileBytes / Blocks.BYTES * Blocks.CONTENT_BYTES - ROW_BYTES;
     }
