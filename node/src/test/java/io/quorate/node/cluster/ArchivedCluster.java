@@ -75,6 +75,10 @@ final class ArchivedCluster {
 
     /** The findings of {@code quorate archive verify}. */
     List<String> faults() {
+        return faults(() -> {});
+    }
+
+    List<String> faults(Runnable afterEachRead) {
         List<String> faults = new ArrayList<>();
         Verification.run(
                 Folder.read(bucket, state().getFolder()).orElseThrow(),
@@ -82,7 +86,9 @@ final class ArchivedCluster {
                 RestorePoint.Workers.ONE,
                 new Verification.Listener() {
                     @Override
-                    public void onRead(long bytes) {}
+                    public void onRead(long bytes) {
+                        afterEachRead.run();
+                    }
 
                     @Override
                     public void onFault(StorageException fault) {

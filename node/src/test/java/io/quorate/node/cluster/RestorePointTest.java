@@ -28,10 +28,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
@@ -308,5 +310,51 @@ class RestorePointTest {
         archived.bucket.objects.compute(key, (same, object) -> Arrays.copyOf(object, bytes));
 
         assertTrue(archived.faults().toString().contains(key));
+    }
+
+    /** Verifies again and again. The bucket changes after the first read, then after the second, and so on but for the last. */
+    private List<String> findingsWith(Runnable change) {
+        Map<String, byte[]> before = Map.copyOf(archived.bucket.objects);
+        AtomicInteger all = new AtomicInteger();
+        archived.faults(all::incrementAndGet);
+        List<String> findings = new ArrayList<>();
+        for (int reads = 1; reads < all.get(); reads++) {
+            AtomicInteger remaining = new AtomicInteger(reads);
+            try {
+                findings.add(archived.faults(() -> {
+                            if (remaining.decrementAndGet() == 0) {
+                                change.run();
+                            }
+                        })
+                        .toString());
+            } catch (StorageException failure) {
+                findings.add(failure.getMessage());
+            }
+            archived.bucket.objects.putAll(before);
+        }
+        return findings;
+    }
+
+    @Test
+    @DisplayName(
+            "fails the verification for a missing pack, although the first manifest that names it expires meanwhile")
+    void manifestExpires() {
+        writeSpaced(40);
+        cluster.poll("a manifest", () -> !logOfLeft().manifests().isEmpty());
+        ArchivedLog first = logOfLeft();
+        writeSpaced(40);
+        cluster.poll(
+                "another",
+                () -> logOfLeft().manifests().size() > first.manifests().size());
+        String key = first.shelf()
+                .keyOfPack(
+                        first.newestManifest().base().packs().get(0).location().orElseThrow());
+        archived.bucket.objects.remove(key);
+
+        findingsWith(() -> first.shelf()
+                        .delete(first.manifests().stream()
+                                .map(ArchivedLog.Item::name)
+                                .toList()))
+                .forEach(findings -> assertTrue(findings.contains(key), findings));
     }
 }

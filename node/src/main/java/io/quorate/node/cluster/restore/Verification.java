@@ -142,20 +142,22 @@ public final class Verification {
         List<Location> snapshots = new ArrayList<>(manifest.snapshot().stream().toList());
         for (Pack pack : manifest.base().packs()) {
             Location at = pack.location().orElseThrow();
-            if (seen.add(at.name(Pack.SUFFIX))) {
-                check(shelf, manifest.name(), () -> readPack(shelf, at, pack.step(), pack.part(), pack.bytes()));
+            if (!seen.contains(at.name(Pack.SUFFIX))
+                    && check(
+                            shelf,
+                            manifest.name(),
+                            () -> readPack(shelf, at, pack.step(), pack.part(), pack.bytes()))) {
+                seen.add(at.name(Pack.SUFFIX));
             }
             if (at.lastIndex() > 0) {
                 snapshots.add(at);
             }
         }
         for (Location at : snapshots) {
-            if (seen.add(at.name(Manifest.SNAPSHOT_SUFFIX))) {
-                check(
-                        shelf,
-                        manifest.name(),
-                        () -> listener.onRead(
-                                ArchiveManifest.getSnapshot(shelf, at).state().size()));
+            Runnable read = () -> listener.onRead(
+                    ArchiveManifest.getSnapshot(shelf, at).state().size());
+            if (!seen.contains(at.name(Manifest.SNAPSHOT_SUFFIX)) && check(shelf, manifest.name(), read)) {
+                seen.add(at.name(Manifest.SNAPSHOT_SUFFIX));
             }
         }
     }
@@ -182,8 +184,11 @@ public final class Verification {
                 ArchiveTrouble.Kind.MISSING, shelf.keyOf(""), "has no pack with index " + (reach + 1), null));
     }
 
-    /** @param reason the object that makes this check necessary. It may have expired since it was listed */
-    private void check(BucketShelf shelf, String reason, Runnable check) {
+    /**
+     * @param reason the object that makes this check necessary. It may have expired since it was listed
+     * @return false if it has, so that the check has told nothing
+     */
+    private boolean check(BucketShelf shelf, String reason, Runnable check) {
         try {
             check.run();
         } catch (StorageException fault) {
@@ -191,9 +196,15 @@ public final class Verification {
             if (kind != ArchiveTrouble.Kind.MISSING && kind != ArchiveTrouble.Kind.DAMAGED) {
                 throw fault;
             }
-            if (kind == ArchiveTrouble.Kind.DAMAGED || shelf.list().contains(reason)) {
-                listener.onFault(fault);
+            if (kind == ArchiveTrouble.Kind.MISSING && hasExpired(shelf, reason)) {
+                return false;
             }
+            listener.onFault(fault);
         }
+        return true;
+    }
+
+    private boolean hasExpired(BucketShelf shelf, String name) {
+        return !shelf.list().contains(name);
     }
 }
