@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The restore of a topic")
 class TopicRestoreTest {
@@ -507,5 +508,27 @@ class TopicRestoreTest {
         before = cluster.nowMillis();
         cluster.delete("second").value();
         assertTrue(cluster.nowMillis() - before < 100);
+    }
+
+    @ParameterizedTest(name = "deleted: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("is refused if the last pack is missing, and a receipt has named its entries:")
+    void missingEnd(boolean isDeleted) {
+        create(TopicSettings.DEFAULT, 1);
+        archived.awaitReceipt();
+        write(1);
+        archived.awaitReceipt();
+        if (isDeleted) {
+            cluster.delete(TABLE.topic()).value();
+        }
+        ArchivedLog log = archived.log(topic.files.groupId);
+        log.shelf()
+                .delete(List.of(
+                        log.packsByFirstIndex(log.highestIndex() - 1).get(0).name()));
+
+        Answer<TopicRestore> answer = ask(COPY.topic(), 0, true);
+
+        assertTrue(answer.isRefused(), () -> answer.value().toString());
+        assertTrue(answer.refusal().message().contains("lacks the entries after"), answer.refusal()::toString);
     }
 }

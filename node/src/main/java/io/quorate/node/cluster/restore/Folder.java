@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.restore;
 
 import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
@@ -13,8 +14,10 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -145,6 +148,21 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
                         .filter(receipt -> receipt.untilMillis() >= millis)
                         .findFirst()
                         .map(receipt -> receipt.get(Receipt.shelfOf(bucket, id)));
+    }
+
+    /**
+     * By group id: the ends in the last two receipts that do not cover a time. The later one lacks a group that was deleted during
+     * its round.
+     */
+    Map<Long, ArchivedEnd> endsBefore(long millis) {
+        List<Receipt> before = receipts.stream()
+                .takeWhile(receipt -> receipt.untilMillis() < millis)
+                .toList();
+        Map<Long, ArchivedEnd> ends = new TreeMap<>();
+        for (Receipt receipt : before.subList(Math.max(0, before.size() - 2), before.size())) {
+            receipt.get(Receipt.shelfOf(bucket, id)).getEndsList().forEach(end -> ends.put(end.getGroupId(), end));
+        }
+        return ends;
     }
 
     /** The last receipt from before the clocks were set back, if they have not caught up. It covers no more than the newest. */

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.restore;
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchiveManifest;
@@ -45,6 +46,7 @@ final class LogCut {
     private final GroupName name;
     private final long atMillis;
     private final Optional<ArchivedEnd> vouched;
+    private final Optional<ArchivedEnd> vouchedBefore;
     private final long earlierIndex;
 
     /** A later stamp within the receipt's entries comes from a wrong clock. */
@@ -67,6 +69,7 @@ final class LogCut {
 
     /**
      * @param receipt the first that covers the time
+     * @param vouchedBefore the end in an earlier receipt, if that one lacks the group
      * @param earlierIndex the stamps up to this entry are from before the clocks were set back
      */
     LogCut(
@@ -75,11 +78,13 @@ final class LogCut {
             long atMillis,
             Optional<ArchiveReceipt> receipt,
             Optional<ArchivedEnd> vouched,
+            Optional<ArchivedEnd> vouchedBefore,
             long earlierIndex) {
         this.earlierIndex = earlierIndex;
         this.name = name;
         this.atMillis = atMillis;
         this.vouched = vouched;
+        this.vouchedBefore = vouchedBefore;
         this.folder = folder;
         this.latestMillis =
                 receipt.map(found -> found.getWrittenMs() + NEAR_MILLIS).orElse(Long.MAX_VALUE);
@@ -140,13 +145,25 @@ final class LogCut {
             place = damage.getMessage();
         }
         nearCut = log.only(at -> at.lastIndex() >= near.snapshotIndex() && at.firstIndex() <= visitedIndex);
-        long needed = vouched.map(ArchivedEnd::getIndex).orElseGet(log::highestIndex);
+        long needed = vouched.map(ArchivedEnd::getIndex).orElseGet(() -> knownEndOf(log));
         if (reach < index || (reach < needed && stampMillis <= atMillis)) {
             throw new RecoveryRefusedException(
                     "the archive of " + name.label() + " lacks the entries after index " + reach + ", in " + place,
                     "choose a time " + (stampMillis > 0 ? "before " + Instant.ofEpochMilli(stampMillis) + ", or " : "")
                             + afterGap(log));
         }
+    }
+
+    /** A list cannot show that the last packs are missing. Only a break may have taken back what a receipt has named. */
+    private long knownEndOf(ArchivedLog log) {
+        return Math.max(
+                log.highestIndex(),
+                vouchedBefore
+                        .filter(end -> log.items().stream()
+                                .noneMatch(item -> Breaks.lieBetween(
+                                        end.getTerm(), item.at().step().generation())))
+                        .map(ArchivedEnd::getIndex)
+                        .orElse(0L));
     }
 
     private String afterGap(ArchivedLog log) {

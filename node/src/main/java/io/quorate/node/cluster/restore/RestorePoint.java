@@ -25,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a cluster, or of one topic, at a time. It has all that was acknowledged before that time, and each transaction
@@ -110,6 +111,9 @@ public final class RestorePoint {
     private final MetadataStateMachine registry;
     private final Causes causes;
 
+    /** Null until a group lacks an end in {@link #ends}. */
+    private @Nullable Map<Long, ArchivedEnd> endsBefore;
+
     /** @param ending the groups of a topic that was deleted at this time. They keep all that they have */
     private RestorePoint(
             Folder folder, long millis, Predicate<GroupName> isWanted, List<GroupName> ending, Workers workers) {
@@ -135,7 +139,7 @@ public final class RestorePoint {
         names.forEach(name -> logs.put(
                 name.groupId(),
                 ending.contains(name)
-                        ? new LogCut(folder, name, Long.MAX_VALUE, receipt, Optional.empty(), 0)
+                        ? new LogCut(folder, name, Long.MAX_VALUE, receipt, Optional.empty(), endBefore(name), 0)
                         : cutOf(name)));
         causes = new Causes(List.copyOf(logs.values()), folder.fromMillis(), workers);
         for (LogCut log : logs.values()) {
@@ -163,7 +167,21 @@ public final class RestorePoint {
         Optional<ArchivedEnd> end = Optional.ofNullable(ends.get(name.groupId()))
                 .or(() -> receipt.filter(found -> name.groupId() >= found.getNextGroupId())
                         .map(found -> ArchivedEnd.getDefaultInstance()));
-        return new LogCut(folder, name, millis, receipt, end, earlierIndexes.getOrDefault(name.groupId(), 0L));
+        return new LogCut(
+                folder,
+                name,
+                millis,
+                receipt,
+                end,
+                end.isPresent() ? Optional.empty() : endBefore(name),
+                earlierIndexes.getOrDefault(name.groupId(), 0L));
+    }
+
+    private Optional<ArchivedEnd> endBefore(GroupName name) {
+        if (endsBefore == null) {
+            endsBefore = folder.endsBefore(millis);
+        }
+        return Optional.ofNullable(endsBefore.get(name.groupId()));
     }
 
     /**
