@@ -29,6 +29,7 @@ import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.testing.MemoryBucket;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
@@ -530,5 +531,20 @@ class TopicRestoreTest {
 
         assertTrue(answer.isRefused(), () -> answer.value().toString());
         assertTrue(answer.refusal().message().contains("lacks the entries after"), answer.refusal()::toString);
+    }
+
+    @Test
+    @DisplayName("fails for a pack that has lost its end, and does not copy it")
+    void shortPack() {
+        createWithFullPacks();
+        ArchivedLog source = archived.log(topic.files.groupId);
+        String key = source.shelf()
+                .keyOfPack(
+                        source.newestManifest().base().packs().get(0).location().orElseThrow());
+        bucket.objects.compute(key, (same, object) -> Arrays.copyOf(object, object.length / 2));
+
+        cluster.poll("the failure", () -> ask(COPY.topic(), 0, false).isRefused());
+
+        assertTrue(ask(COPY.topic(), 0, false).refusal().message().contains(key));
     }
 }

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.restore.topic;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.logstore.Snapshot;
+import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.cluster.metadata.TopicState;
@@ -16,6 +17,7 @@ import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.PackWriter;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.Bucket;
+import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
@@ -32,8 +34,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -84,8 +88,8 @@ final class PartitionCopy {
         this.founders = new Membership(partition.founders());
         this.present = new TreeSet<>(shelf.list());
         ArchivedEnd end = cut.getEnd();
-        ArchivedLog log = ArchivedLog.list(new BucketShelf(bucket, restore.getSourceFolder(), end.getGroupId()))
-                .inHistoryOf(end.getTerm());
+        ArchivedLog all = ArchivedLog.list(new BucketShelf(bucket, restore.getSourceFolder(), end.getGroupId()));
+        ArchivedLog log = all.inHistoryOf(end.getTerm());
         ArchiveManifest manifest = cut.getManifest().isEmpty()
                 ? ArchiveManifest.NONE
                 : ArchiveManifest.get(log.shelf(), cut.getManifest());
@@ -93,6 +97,20 @@ final class PartitionCopy {
                 new GroupName(end.getGroupId(), restore.getSource(), number), log, manifest, end.getIndex(), 0, false);
         replay();
         uncopied.addAll(manifest.base().packsAfter(lowWatermark));
+        checkSizes(all);
+    }
+
+    /** The bucket copies whatever an object has. A missing one fails at its copy, which may have been made already. */
+    private void checkSizes(ArchivedLog all) {
+        Map<String, Long> sizes = new TreeMap<>();
+        all.items().forEach(item -> sizes.put(item.name(), item.bytes()));
+        for (Pack pack : uncopied) {
+            Location at = pack.location().orElseThrow();
+            if (sizes.getOrDefault(at.name(Pack.SUFFIX), pack.bytes()) < pack.bytes()) {
+                throw new BucketException(
+                        ArchiveTrouble.Kind.DAMAGED, all.shelf().keyOfPack(at), "the object ends too early", null);
+            }
+        }
     }
 
     /** Reads what the copy of a partition has written. */
