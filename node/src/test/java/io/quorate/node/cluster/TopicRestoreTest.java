@@ -547,4 +547,23 @@ class TopicRestoreTest {
 
         assertTrue(ask(COPY.topic(), 0, false).refusal().message().contains(key));
     }
+
+    @Test
+    @DisplayName("reads a pack again that was damaged in transit")
+    void flippedBit() {
+        create(TopicSettings.DEFAULT, 3);
+        ask(COPY.topic(), 0, false).value();
+        awaitStage(StoredRestore.Stage.STAGE_COPYING);
+        ArchivedLog source = archived.log(topic.files.groupId);
+        byte[] object = bucket.objects.get(
+                source.shelf().keyOf(source.packsByFirstIndex(0).get(0).name()));
+        object[20] ^= 1;
+        cluster.run(500);
+        assertEquals(Stage.COPYING, ask(COPY.topic(), 0, false).value().stage());
+        object[20] ^= 1;
+
+        restore(COPY, 0);
+
+        assertEverywhere(COPY, written);
+    }
 }

@@ -35,6 +35,9 @@ final class Copier {
     private static final long POLL_MILLIS = 100;
     private static final long RETRY_MILLIS = 1_000;
 
+    /** Bytes may be damaged in transit. So an object counts as damaged only after this many attempts at its partition. */
+    private static final int ATTEMPTS = 3;
+
     /** How far this leader is in one stage of a restore. */
     private static final class Progress {
         final StoredRestore restore;
@@ -43,6 +46,9 @@ final class Copier {
         int partition;
 
         long copiedBytes;
+
+        /** The attempts at the present partition that have met damage. */
+        int damagedAttempts;
 
         @Nullable
         PartitionCopy copy;
@@ -161,6 +167,7 @@ final class Copier {
                             isCopying = false;
                             progress.copy = step.isLast() ? null : step.copy();
                             progress.partition += step.isLast() ? 1 : 0;
+                            progress.damagedAttempts = step.isLast() ? 0 : progress.damagedAttempts;
                             progress.copiedBytes += step.bytes();
                             resume(progress, 0);
                         },
@@ -169,7 +176,10 @@ final class Copier {
                             progress.copiedBytes -=
                                     begun == null ? 0 : Math.min(progress.copiedBytes, begun.copiedBytes());
                             progress.copy = null;
-                            if (isOfOneObject(BucketException.kindOf(fault))) {
+                            ArchiveTrouble.Kind kind = BucketException.kindOf(fault);
+                            if (kind == ArchiveTrouble.Kind.MISSING
+                                    || (kind == ArchiveTrouble.Kind.DAMAGED
+                                            && ++progress.damagedAttempts >= ATTEMPTS)) {
                                 commit(progress, Restores.failed(progress.restore, describe(fault)));
                             } else {
                                 archive.note(
