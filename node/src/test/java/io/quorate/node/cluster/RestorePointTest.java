@@ -357,4 +357,16 @@ class RestorePointTest {
                                 .toList()))
                 .forEach(findings -> assertTrue(findings.contains(key), findings));
     }
+
+    @Test
+    @DisplayName("does not pass the verification if its mount ends meanwhile")
+    void mountEnds() {
+        // The last group is read last. No later one is left to look empty.
+        for (int i = 0; i < 2; i++) {
+            assertNull(cluster.append(right, KeyedTopic.batch(1, 0, 0, "k=" + i)).refusal);
+            archived.awaitReceipt();
+        }
+
+        assertEquals(-1, findingsWith(archived.bucket.objects::clear).indexOf("[]"));
+    }
 }

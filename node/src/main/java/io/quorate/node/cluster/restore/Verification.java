@@ -205,6 +205,12 @@ public final class Verification {
     }
 
     private boolean hasExpired(BucketShelf shelf, String name) {
-        return !shelf.list().contains(name);
+        List<String> names = shelf.list();
+        BucketShelf receipts = Receipt.shelfOf(folder.bucket(), folder.id());
+        // The last receipt never expires.
+        if (names.isEmpty() && receipts.list().isEmpty()) {
+            throw new BucketException(ArchiveTrouble.Kind.ABSENT, receipts.keyOf(""), "is gone; is it mounted?", null);
+        }
+        return !names.contains(name);
     }
 }
