@@ -25,6 +25,7 @@ final class Leadership {
     private final Replica replica;
     private final BucketShelf shelf;
     private final long term;
+    private boolean isOver;
 
     Leadership(Archive node, Replica replica, long folder) {
         this.node = node;
@@ -46,8 +47,10 @@ final class Leadership {
         return Math.min(1 << 20, node.packBytes() / 4);
     }
 
+    /** The end is final. The folder may come back within the term, and another archiver may have begun by then. */
     boolean isOver() {
-        return !replica.leads(term) || node.folder() != shelf.folder();
+        isOver |= !replica.leads(term) || node.folder() != shelf.folder();
+        return isOver;
     }
 
     /** Names one attempt. It is higher than all earlier names of this leader. */
