@@ -41,7 +41,7 @@ final class TopicRestoreVerb extends ClientVerb {
     @Option(
             names = "--at",
             paramLabel = "TIME",
-            description = "The records of this time. Default: all of the newest topic with this name.")
+            description = "The records of this time. Default: all that is archived of the newest topic with this name.")
     private @Nullable String at;
 
     @Option(names = "--as", paramLabel = "NEW", description = "The name of the restored topic. Default: the same.")
