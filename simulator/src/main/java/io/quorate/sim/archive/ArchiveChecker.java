@@ -426,7 +426,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             logs.put(cut.name(), log);
             // A topic that is deleted may lack its last interval.
             if (areClocksRight.getAsBoolean() && cut.isVouched()) {
-                checkTime(cut.name(), log, applied, point.millis());
+                checkTime(cut, log, applied, point.millis());
             }
             if (cut.isVouched() && point.millis() >= Math.min(keptFromMillis, untilMillis)) {
                 checkPacks(cut.log().shelf(), cut.manifest().base().packs(), "a restore");
@@ -459,7 +459,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         }
     }
 
-    private void checkTime(GroupName name, TrueLog log, AppliedEntries applied, long atMillis) {
+    private void checkTime(GroupCut cut, TrueLog log, AppliedEntries applied, long atMillis) {
         EntryId needed = applied.last(each -> each.entry().timestampMillis() > 0
                 && each.millis()
                         < atMillis
@@ -468,14 +468,25 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         // A later break of the group may have given the entry up.
         require(
                 log.has(needed)
+                        || lacksOnlyLostEntries(cut, needed.index())
                         || Breaks.lieBetween(
                                 needed.term(), applied.last(any -> true).term()),
                 Invariant.RESTORE_HAS_ALL_BEFORE_ITS_TIME,
                 "a restore to %d ms gives %s the entries up to index %d, and not %s",
                 atMillis - NodeClock.START_MILLIS,
-                name,
+                cut.name(),
                 log.lastIndex(),
                 needed);
+    }
+
+    /** The substitute of a lost entry has no stamp if it begins a segment, so a cut may end before it. */
+    private static boolean lacksOnlyLostEntries(GroupCut cut, long neededIndex) {
+        if (neededIndex <= cut.lastIndex() || cut.log().reachFrom(cut.lastIndex()) < neededIndex) {
+            return false;
+        }
+        List<LogEntry> lacking = new ArrayList<>();
+        cut.log().read(cut.lastIndex() + 1, neededIndex, lacking::add);
+        return lacking.stream().allMatch(entry -> entry.timestampMillis() == 0);
     }
 
     private static void checkNothingLater(GroupName name, TrueLog log, long atMillis) {

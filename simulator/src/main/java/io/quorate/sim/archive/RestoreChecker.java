@@ -61,7 +61,7 @@ final class RestoreChecker {
         for (LogEntry entry : tail) {
             LogEntry original = log.at(entry.index());
             require(
-                    entry.equals(original) || isLoss(entry) || isLoss(original),
+                    entry.equals(original) || standsFor(entry, original) || standsFor(original, entry),
                     Invariant.ARCHIVE_HAS_THE_HISTORY,
                     "the archive of %s has %s in place of %s",
                     cut.name(),
@@ -81,9 +81,11 @@ final class RestoreChecker {
         return log;
     }
 
-    /** An accepted loss leaves nothing of a command, and guesses the term. */
-    private static boolean isLoss(LogEntry entry) {
-        return LossMarker.isOne(entry) || (entry.type() == EntryType.NO_OP && entry.timestampMillis() > 0);
+    /** An accepted loss leaves nothing of a command. It guesses the term, and has no stamp at the start of a segment. */
+    private static boolean standsFor(LogEntry substitute, LogEntry lost) {
+        return LossMarker.isOne(substitute)
+                || (substitute.type() == EntryType.NO_OP
+                        && (substitute.timestampMillis() > 0 || substitute.id().equals(lost.id())));
     }
 
     /** @param log ends with the base's last entry */
