@@ -18,6 +18,7 @@ import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.UncheckedNode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -207,15 +208,20 @@ final class CommittedReader {
     /** Returns the first linearizable answer that is about the position, and not about the replica. */
     private Result<Read> ask(List<UncheckedNode> nodes, ReadSpec.From from) {
         List<Result<Read>> answers = new ArrayList<>();
+        // One read for each node: many would share a slow bucket, and none would end.
+        Set<UncheckedNode> reading = new HashSet<>();
         cluster.await("a committed read of " + clients.partition(), () -> {
-            nodes.forEach(node -> node.onLoop(
-                    runtime -> read(runtime.api(), from, ReadConsistency.LINEARIZABLE_ANY_REPLICA, answer -> {
-                        if (answer instanceof Result.Ok
-                                || Stream.of(Reason.HISTORY_CHANGED, Reason.BEYOND_TAIL, Reason.TRIMMED)
-                                        .anyMatch(answer::isRefusedAs)) {
-                            answers.add(answer);
-                        }
-                    })));
+            nodes.stream()
+                    .filter(node -> node.isUp() && reading.add(node))
+                    .forEach(node -> node.onLoop(
+                            runtime -> read(runtime.api(), from, ReadConsistency.LINEARIZABLE_ANY_REPLICA, answer -> {
+                                reading.remove(node);
+                                if (answer instanceof Result.Ok
+                                        || Stream.of(Reason.HISTORY_CHANGED, Reason.BEYOND_TAIL, Reason.TRIMMED)
+                                                .anyMatch(answer::isRefusedAs)) {
+                                    answers.add(answer);
+                                }
+                            })));
             cluster.pass(UncheckedCluster.STEP_MILLIS);
             return !answers.isEmpty();
         });
