@@ -58,7 +58,11 @@ public record ArchiveManifest(
     /** Wrong clocks must not let the list grow. */
     private static final int MAX_ANCESTORS = 128;
 
-    public record Ancestor(String name, long madeMillis) {}
+    public record Ancestor(String name, long madeMillis) {
+        long lastIndex() {
+            return Location.ofName(0, name).orElseThrow().lastIndex();
+        }
+    }
 
     /** The last entry that the snapshot covers. */
     public long snapshotIndex() {

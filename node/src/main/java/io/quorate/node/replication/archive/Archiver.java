@@ -329,6 +329,8 @@ final class Archiver {
         long before = node.expiredBefore();
         return manifest.lineage().stream()
                 .filter(each -> mayHaveObsolete && each.madeMillis() < before)
+                // A restore cannot use it until then. The times say the same only while the clocks agree.
+                .filter(each -> each.lastIndex() <= archivedIndex)
                 .reduce((older, newer) -> newer)
                 .filter(each -> !each.name().equals(lastDeletedBy));
     }
