@@ -209,11 +209,7 @@ public final class ArchivedRun implements Workload.Addition {
                     MachineDisk disk =
                             nodes.get(MemberId.node(member).value() - 1).disk();
                     long firstIndex = disk.firstIndex(group.groupId());
-                    long firstKept = group.records().stream()
-                            .filter(entry -> entry.nextOffset() > group.lowWatermark())
-                            .mapToLong(LogEntry::index)
-                            .findFirst()
-                            .orElse(Long.MAX_VALUE);
+                    long firstKept = firstIndexAfter(group, group.lowWatermark());
                     // A busy replica skips snapshots, and their segments go only with a later one.
                     long deletable = disk.snapshotBefore(group.groupId(), firstKept);
                     return group.records().stream()
@@ -226,6 +222,24 @@ public final class ArchivedRun implements Workload.Addition {
                 .map(member -> member + " keeps trimmed entries of group " + group.groupId());
     }
 
+    /** The index up to which each replica has a snapshot that ends by this offset. A busy one skips snapshots. */
+    private long sharedSnapshot(GroupOracle group, long offset) {
+        long firstKept = firstIndexAfter(group, offset);
+        return clients.checker().replicas(group.groupId()).stream()
+                .map(member -> nodes.get(MemberId.node(member).value() - 1).disk())
+                .mapToLong(disk -> disk.snapshotBefore(group.groupId(), firstKept))
+                .min()
+                .orElse(0);
+    }
+
+    private static long firstIndexAfter(GroupOracle group, long offset) {
+        return group.records().stream()
+                .filter(entry -> entry.nextOffset() > offset)
+                .mapToLong(LogEntry::index)
+                .findFirst()
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** Replaced values become obsolete once a manifest has both the sweep and a snapshot behind it. */
     private Optional<String> whyNotErased(GroupOracle group) {
         long swept = clients.checker().replicas(group.groupId()).stream()
@@ -235,7 +249,9 @@ public final class ArchivedRun implements Workload.Addition {
         return Optional.of(group.groupId())
                 .filter(groupId -> swept > group.lowWatermark())
                 .map(checker::newestManifest)
-                .filter(archived -> Math.min(archived.base().sweptOffset(), archived.snapshotOffset()) < swept)
+                .filter(archived -> archived.base().sweptOffset() < swept
+                        || (archived.snapshotOffset() < swept
+                                && archived.snapshotIndex() < sharedSnapshot(group, swept)))
                 .map(archived -> "group " + group.groupId() + " is swept up to offset " + swept
                         + ", but the archive has " + archived.name());
     }
