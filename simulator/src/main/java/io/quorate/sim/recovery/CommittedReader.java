@@ -136,7 +136,12 @@ final class CommittedReader {
         for (Read log : history.isDamaged() ? List.<Read>of() : logs) {
             history.checkKept(promised, log.batches(), log.marks().horizon());
             Violation.require(
-                    lastingOf(log.batches()).equals(first),
+                    // The reads follow each other, and a late append may commit between them.
+                    lastingOf(log.batches().stream()
+                                    .filter(batch -> batch.baseOffset()
+                                            < logs.get(0).marks().highWatermark())
+                                    .toList())
+                            .equals(first),
                     Invariant.ALL_OR_NONE,
                     "the replicas of %s serve different committed records",
                     clients.partition());
