@@ -42,8 +42,10 @@ class ShelvesTest {
             "docs/guides/guarantees.md",
             "docs/guides/operations.md");
     private static final int MAX_WORDS_OF_FIRST_PAGES = 9_000;
-    private static final int MAX_WORDS_OF_GUIDES = 25_000;
-    private static final int MAX_WORDS_OF_INTERNALS = 30_431;
+
+    // The manual may have 57,000 words: 26,600 of guides, 24,000 of internals, and 6,400 by hand in ReferenceTest.
+    private static final int MAX_WORDS_OF_GUIDES = 26_600;
+    private static final int MAX_WORDS_OF_INTERNALS = 24_000;
 
     @Test
     @DisplayName("name no test class and no internal class")

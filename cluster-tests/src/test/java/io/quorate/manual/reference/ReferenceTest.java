@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReferenceTest {
     private static final Path SHELF = Sources.ROOT.resolve("docs/reference");
     private static final Path ALERTS_OF_CHART = Sources.ROOT.resolve("deploy/helm/quorate/alerts.yaml");
-    private static final int MAX_WORDS_BY_HAND = 6_000;
+    private static final int MAX_WORDS_BY_HAND = 6_400;
 
     private static final Pattern OPTION = Pattern.compile("(?<![\\w-])--[a-z][a-z-]*");
     private static final Pattern METRIC_OF_LIBRARY = Pattern.compile("\\b(jvm|process)_\\w+");
@@ -154,7 +154,7 @@ class ReferenceTest {
     }
 
     @Test
-    @DisplayName("has at most 6,000 words that are written by hand")
+    @DisplayName("has at most 6,400 words that are written by hand")
     void wordsByHand() {
         Map<Path, Long> words = new TreeMap<>();
         files.forEach(file -> words.put(file.getFileName(), stored(file).wordsByHand()));
