@@ -148,6 +148,8 @@ public enum Feature {
     /** The registry names a folder in the archive. A base may have packs that are verbatim, or only in the bucket. */
     ARCHIVE(3),
 
+    /** The registry has namespaces, and checks their limits and shares. */
+    NAMESPACES(3),
     /** The registry stores the named listeners of each node. */
     KAFKA_LISTENERS(3),
 

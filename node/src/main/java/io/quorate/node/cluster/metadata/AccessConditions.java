@@ -62,6 +62,7 @@ final class AccessConditions {
                         switch (feature) {
                             case KAFKA_RULES -> "rules with Kafka's operations, resources or names";
                             case FOREIGN_NAMES -> "users with distinguished names";
+                            case NAMESPACES -> "namespaces";
                             default -> "passwords for SCRAM";
                         }))
                 .or(() -> closes ? whyListenerHasNoLogin().or(this::whyNodeMayStayOpen) : Optional.empty());

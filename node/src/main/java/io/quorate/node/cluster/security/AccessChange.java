@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.security;
 
 import io.quorate.node.api.SecurityMode;
+import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.feature.Feature;
 import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
@@ -30,6 +31,10 @@ public sealed interface AccessChange {
         ADD_RULES,
         REMOVE_RULES,
         SET_QUOTA,
+        CREATE_NAMESPACE,
+        ALTER_NAMESPACE,
+        DELETE_NAMESPACE,
+        SET_FULL,
         SET_SCRAM,
         SET_SECRET
     }
@@ -47,6 +52,7 @@ public sealed interface AccessChange {
             }
             case SET_PASSWORD -> featureOf(Optional.of(((SetPassword) change).password()));
             case SET_SCRAM, SET_SECRET -> Feature.SCRAM_LOGINS;
+            case CREATE_NAMESPACE, ALTER_NAMESPACE, DELETE_NAMESPACE, SET_FULL -> Feature.NAMESPACES;
             case ADD_RULES -> featureOf(((AddRules) change).rules());
             case REMOVE_RULES -> featureOf(((RemoveRules) change).rules());
             case ONCE, SET_MODE, ALTER_USER, DELETE_USER, CREATE_TOKEN, REVOKE_TOKEN, SET_QUOTA -> Feature.SECURITY;
@@ -226,6 +232,35 @@ public sealed interface AccessChange {
         @Override
         public Kind kind() {
             return Kind.REMOVE_RULES;
+        }
+    }
+
+    record CreateNamespace(Namespace.Edit edit) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.CREATE_NAMESPACE;
+        }
+    }
+
+    record AlterNamespace(Namespace.Edit edit) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.ALTER_NAMESPACE;
+        }
+    }
+
+    record DeleteNamespace(String prefix) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.DELETE_NAMESPACE;
+        }
+    }
+
+    /** The registry's leader sets {@link Namespace#full}. No client can ask for it. */
+    record SetFull(String prefix, boolean full) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.SET_FULL;
         }
     }
 

@@ -14,6 +14,7 @@ import io.quorate.internal.v1.StoredPassword;
 import io.quorate.internal.v1.StoredRules;
 import io.quorate.internal.v1.StoredToken;
 import io.quorate.internal.v1.StoredUser;
+import io.quorate.node.cluster.namespace.NamespaceCodec;
 import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +72,16 @@ public final class AccessCodec {
             case ADD_RULES -> command.setAddRules(encode(((AccessChange.AddRules) change).rules()));
             case REMOVE_RULES -> command.setRemoveRules(encode(((AccessChange.RemoveRules) change).rules()));
             case SET_QUOTA -> command.setSetQuota(toProto((AccessChange.SetQuota) change));
+            case CREATE_NAMESPACE ->
+                command.setCreateNamespace(NamespaceCodec.encode(((AccessChange.CreateNamespace) change).edit()));
+            case ALTER_NAMESPACE ->
+                command.setAlterNamespace(NamespaceCodec.encode(((AccessChange.AlterNamespace) change).edit()));
+            case DELETE_NAMESPACE -> command.setDeleteNamespace(((AccessChange.DeleteNamespace) change).prefix());
+            case SET_FULL -> {
+                AccessChange.SetFull set = (AccessChange.SetFull) change;
+                command.getSetFullBuilder().setPrefix(set.prefix()).setFull(set.full());
+                yield command;
+            }
         };
     }
 
@@ -116,6 +127,13 @@ public final class AccessCodec {
             case ADD_RULES -> new AccessChange.AddRules(decode(command.getAddRules()));
             case REMOVE_RULES -> new AccessChange.RemoveRules(decode(command.getRemoveRules()));
             case SET_QUOTA -> fromProto(command.getSetQuota());
+            case CREATE_NAMESPACE ->
+                new AccessChange.CreateNamespace(NamespaceCodec.decode(command.getCreateNamespace()));
+            case ALTER_NAMESPACE -> new AccessChange.AlterNamespace(NamespaceCodec.decode(command.getAlterNamespace()));
+            case DELETE_NAMESPACE -> new AccessChange.DeleteNamespace(command.getDeleteNamespace());
+            case SET_FULL ->
+                new AccessChange.SetFull(
+                        command.getSetFull().getPrefix(), command.getSetFull().getFull());
             case COMMAND_NOT_SET ->
                 throw new IllegalArgumentException(
                         "a change of users or rights that this release does not know; a newer one wrote it");
@@ -130,6 +148,7 @@ public final class AccessCodec {
                 .setRules(encode(image.rules()));
         image.users().forEach(user -> stored.addUsers(encode(user)));
         image.tokens().forEach(token -> stored.addTokens(encode(token)));
+        image.namespaces().forEach(row -> stored.addNamespaces(NamespaceCodec.encode(row)));
         image.quotas().forEach((principal, quota) -> stored.addQuotas(toProto(principal, quota)));
         image.requests()
                 .forEach(done -> stored.addRequestsBuilder().setKey(done.key()).setThings(done.things()));
@@ -150,6 +169,7 @@ public final class AccessCodec {
                 stored.getTokensList().stream().map(AccessCodec::decode).toList(),
                 decode(stored.getRules()),
                 quotas,
+                stored.getNamespacesList().stream().map(NamespaceCodec::decode).toList(),
                 stored.getRequestsList().stream()
                         .map(done -> new AccessState.Done(done.getKey(), done.getThings()))
                         .toList(),

@@ -5,6 +5,8 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
+import io.quorate.node.cluster.namespace.Namespace;
+import io.quorate.node.cluster.namespace.NamespaceTable;
 import io.quorate.raft.log.Payload;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +35,7 @@ public final class AccessState {
             List<Token> tokens,
             List<Rule> rules,
             SortedMap<String, Quota> quotas,
+            List<Namespace> namespaces,
             List<Done> requests,
             Optional<Payload> secret) {}
 
@@ -42,6 +45,7 @@ public final class AccessState {
     private final UserTable users = new UserTable();
     private final TokenTable tokens = new TokenTable();
     private final RuleTable rules = new RuleTable();
+    private final NamespaceTable namespaces = new NamespaceTable();
     private final SortedMap<String, Quota> quotas = new TreeMap<>();
 
     /** By key, the oldest first. */
@@ -64,6 +68,7 @@ public final class AccessState {
         image.tokens().forEach(tokens::put);
         image.rules().forEach(rules::add);
         quotas.putAll(image.quotas());
+        image.namespaces().forEach(namespaces::restore);
         image.requests().forEach(done -> requests.put(done.key(), done));
     }
 
@@ -76,6 +81,7 @@ public final class AccessState {
                 tokens(),
                 rules(),
                 quotas(),
+                List.copyOf(namespaces.all()),
                 List.copyOf(requests.values()),
                 secret);
     }
@@ -138,6 +144,11 @@ public final class AccessState {
 
     public List<Rule> rulesOf(String principal) {
         return rules.of(principal);
+    }
+
+    /** Returns the live table, for reading. */
+    public NamespaceTable namespaces() {
+        return namespaces;
     }
 
     /** Returns a copy of the quotas as they were set, by principal. */
@@ -247,11 +258,28 @@ public final class AccessState {
                 yield findPrincipals(added.stream().map(Rule::principal)).flatMap(found -> add(added));
             }
             case REMOVE_RULES -> remove(((AccessChange.RemoveRules) change).rules());
+            case CREATE_NAMESPACE ->
+                withAdministrators(((AccessChange.CreateNamespace) change).edit())
+                        .flatMap(namespaces::create);
+            case ALTER_NAMESPACE ->
+                withAdministrators(((AccessChange.AlterNamespace) change).edit())
+                        .flatMap(namespaces::alter);
+            case DELETE_NAMESPACE -> namespaces.delete(((AccessChange.DeleteNamespace) change).prefix());
+            case SET_FULL -> {
+                AccessChange.SetFull set = (AccessChange.SetFull) change;
+                yield namespaces.setFull(set.prefix(), set.full());
+            }
             case SET_QUOTA -> {
                 AccessChange.SetQuota set = (AccessChange.SetQuota) change;
                 yield findPrincipals(Stream.of(set.principal())).flatMap(found -> setQuota(set));
             }
         };
+    }
+
+    /** Refuses an administrator that does not exist. */
+    private Result<Namespace.Edit> withAdministrators(Namespace.Edit edit) {
+        return Result.all(edit.addAdministrators().stream().map(users::find).toList())
+                .map(found -> edit);
     }
 
     private Result<List<User>> findPrincipals(Stream<String> names) {
@@ -346,6 +374,7 @@ public final class AccessState {
             tokens.removeIf(token -> token.user().equals(user.name()));
             rules.of(user.name()).forEach(rules::remove);
             quotas.remove(user.name());
+            namespaces.removeAdministrator(user.name());
         }
         return result;
     }

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.namespace;
+
+import io.quorate.node.api.Refusal;
+import java.util.Locale;
+
+/** An amount that a namespace can limit, in the whole cluster. */
+public enum Limit {
+    REPLICAS,
+    STORED_BYTES,
+    GROUPS,
+    OFFSETS,
+    TRANSACTIONAL_IDS,
+    USERS,
+    TOKENS,
+    RULES;
+
+    /** Returns the name of its field in the API. */
+    public String field() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Names the amount in a sentence. */
+    public String label() {
+        return field().replace('_', ' ');
+    }
+
+    /** Returns the command that raises this limit. */
+    public String cure(String prefix) {
+        return "`quorate namespace alter " + prefix + " --max-" + field().replace('_', '-') + "`";
+    }
+
+    /** Refuses a change after which the namespace would have {@code wanted}. */
+    public Refusal refusal(String prefix, long wanted, long most) {
+        return Refusal.of(
+                        Refusal.Reason.LIMIT_REACHED,
+                        "namespace \"" + prefix + "\" would have " + wanted + " " + label() + ", the limit is " + most
+                                + "; remove some, or ask an administrator of the cluster for " + cure(prefix))
+                .with("namespace", prefix)
+                .with("limit", field());
+    }
+}
