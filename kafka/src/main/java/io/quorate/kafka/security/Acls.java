@@ -247,7 +247,7 @@ record Acls(Protocol.Host host) {
     private void openToChange(
             Request<?> request, String api, Consumer<AccessRequest> onAllowed, Consumer<Failure> onRefused) {
         AccessRequest.openToChange(
-                host, request, Actions.listAcls("").named(api), unlessOff(onAllowed, onRefused), onRefused);
+                host, request, Actions.PLAN_RULES.named(api), unlessOff(onAllowed, onRefused), onRefused);
     }
 
     private static Consumer<AccessRequest> unlessOff(Consumer<AccessRequest> onAllowed, Consumer<Failure> onRefused) {

@@ -114,7 +114,7 @@ record ClientQuotas(Protocol.Host host) {
         AccessRequest.openToChange(
                 host,
                 request,
-                Actions.LIST_QUOTAS.named("AlterClientQuotas"),
+                Actions.PLAN_QUOTAS,
                 access -> Steps.inTurn(
                         access.request,
                         entries,

@@ -85,7 +85,7 @@ record ScramCredentials(Protocol.Host host) {
         AccessRequest.openToChange(
                 host,
                 request,
-                Actions.LIST_USERS.named("AlterUserScramCredentials"),
+                Actions.PLAN_PASSWORDS,
                 access -> Steps.inTurn(
                         access.request,
                         byUser.entrySet(),

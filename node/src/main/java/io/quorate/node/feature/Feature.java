@@ -134,6 +134,9 @@ public enum Feature {
     /** The registry has users with a foreign name, such as the subject of a certificate. Forwarded calls encode it. */
     FOREIGN_NAMES(3),
 
+    /** A user may be an auditor. */
+    AUDITORS(3),
+
     /** A topic may be compacted. Its replicas then have a base below their log, and its offsets have holes. */
     COMPACTION(3),
     /**

@@ -208,7 +208,13 @@ final class Administrator {
 
     private AccessChange enabling(boolean enabled) {
         return new AccessChange.AlterUser(
-                user.name(), Optional.of(enabled), Optional.empty(), List.of(), List.of(), OptionalInt.empty());
+                user.name(),
+                Optional.of(enabled),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                OptionalInt.empty());
     }
 
     private void suspend(

@@ -61,6 +61,7 @@ final class AccessConditions {
                         feature,
                         switch (feature) {
                             case KAFKA_RULES -> "rules with Kafka's operations, resources or names";
+                            case AUDITORS -> "auditors";
                             case FOREIGN_NAMES -> "users with distinguished names";
                             case NAMESPACES -> "namespaces";
                             default -> "passwords for SCRAM";

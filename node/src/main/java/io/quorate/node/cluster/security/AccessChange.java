@@ -48,14 +48,18 @@ public sealed interface AccessChange {
             case BOOTSTRAP -> featureOf(Optional.of(((Bootstrap) change).password()));
             case CREATE_USER -> {
                 CreateUser create = (CreateUser) change;
+                if (create.auditor()) {
+                    yield Feature.AUDITORS;
+                }
                 yield ForeignName.is(create.user()) ? Feature.FOREIGN_NAMES : featureOf(create.password());
             }
+            case ALTER_USER -> ((AlterUser) change).auditor().isPresent() ? Feature.AUDITORS : Feature.SECURITY;
             case SET_PASSWORD -> featureOf(Optional.of(((SetPassword) change).password()));
             case SET_SCRAM, SET_SECRET -> Feature.SCRAM_LOGINS;
             case CREATE_NAMESPACE, ALTER_NAMESPACE, DELETE_NAMESPACE, SET_FULL -> Feature.NAMESPACES;
             case ADD_RULES -> featureOf(((AddRules) change).rules());
             case REMOVE_RULES -> featureOf(((RemoveRules) change).rules());
-            case ONCE, SET_MODE, ALTER_USER, DELETE_USER, CREATE_TOKEN, REVOKE_TOKEN, SET_QUOTA -> Feature.SECURITY;
+            case ONCE, SET_MODE, DELETE_USER, CREATE_TOKEN, REVOKE_TOKEN, SET_QUOTA -> Feature.SECURITY;
         };
     }
 
@@ -104,8 +108,13 @@ public sealed interface AccessChange {
         }
     }
 
-    record CreateUser(String user, boolean administrator, Optional<Password> password, List<String> sans)
+    record CreateUser(
+            String user, boolean administrator, boolean auditor, Optional<Password> password, List<String> sans)
             implements AccessChange {
+        public CreateUser(String user, boolean administrator, Optional<Password> password, List<String> sans) {
+            this(user, administrator, false, password, sans);
+        }
+
         @Override
         public Kind kind() {
             return Kind.CREATE_USER;
@@ -117,6 +126,7 @@ public sealed interface AccessChange {
                     id,
                     true,
                     administrator,
+                    auditor,
                     password.stream().toList(),
                     sans.stream().distinct().toList());
         }
@@ -127,6 +137,7 @@ public sealed interface AccessChange {
             String user,
             Optional<Boolean> enabled,
             Optional<Boolean> administrator,
+            Optional<Boolean> auditor,
             List<String> addSans,
             List<String> removeSans,
             OptionalInt keepPasswords)
@@ -143,6 +154,7 @@ public sealed interface AccessChange {
                     before.id(),
                     enabled.orElse(before.enabled()),
                     administrator.orElse(before.administrator()),
+                    auditor.orElse(before.auditor()),
                     before.passwords().stream()
                             .limit(keepPasswords.orElse(Integer.MAX_VALUE))
                             .toList(),

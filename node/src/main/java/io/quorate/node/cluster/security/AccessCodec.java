@@ -105,6 +105,7 @@ public final class AccessCodec {
                 yield new AccessChange.CreateUser(
                         user.name(),
                         user.administrator(),
+                        user.auditor(),
                         user.passwords().stream().findFirst(),
                         user.sans());
             }
@@ -182,6 +183,7 @@ public final class AccessCodec {
                 .setId(user.id())
                 .setDisabled(!user.enabled())
                 .setAdministrator(user.administrator())
+                .setAuditor(user.auditor())
                 .addAllPasswords(
                         user.passwords().stream().map(AccessCodec::encode).toList())
                 .addAllSans(user.sans())
@@ -194,6 +196,7 @@ public final class AccessCodec {
                 user.getId(),
                 !user.getDisabled(),
                 user.getAdministrator(),
+                user.getAuditor(),
                 user.getPasswordsList().stream().map(AccessCodec::decode).toList(),
                 user.getSansList());
     }

@@ -114,6 +114,7 @@ public final class AccessMessages {
                 .setName(user.name())
                 .setDisabled(!user.enabled())
                 .setAdministrator(user.administrator())
+                .setAuditor(user.auditor())
                 .setPasswords(user.passwords().size())
                 .addAllSans(user.sans())
                 .build();
@@ -137,6 +138,7 @@ public final class AccessMessages {
                 .addAllRemoveSans(alter.removeSans());
         alter.enabled().ifPresent(enabled -> message.setDisabled(!enabled));
         alter.administrator().ifPresent(message::setAdministrator);
+        alter.auditor().ifPresent(message::setAuditor);
         alter.keepPasswords().ifPresent(message::setKeepPasswords);
         return message.build();
     }
@@ -146,6 +148,7 @@ public final class AccessMessages {
                 alter.getUser(),
                 alter.hasDisabled() ? Optional.of(!alter.getDisabled()) : Optional.empty(),
                 alter.hasAdministrator() ? Optional.of(alter.getAdministrator()) : Optional.empty(),
+                alter.hasAuditor() ? Optional.of(alter.getAuditor()) : Optional.empty(),
                 alter.getAddSansList().stream().map(User::normalSan).toList(),
                 alter.getRemoveSansList().stream().map(User::normalSan).toList(),
                 alter.hasKeepPasswords() ? OptionalInt.of(alter.getKeepPasswords()) : OptionalInt.empty());

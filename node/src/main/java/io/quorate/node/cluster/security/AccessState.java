@@ -163,29 +163,60 @@ public final class AccessState {
         return hasDefault ? own.or(quotas.getOrDefault(User.EVERY, Quota.NONE)) : own;
     }
 
-    /**
-     * Decides as if security were on.
-     *
-     * @param name the user; empty for a caller without a login
-     */
+    /** Decides for a user without roles. */
     public Decision decide(String name, Operation operation, Resource resource) {
-        Optional<User> user = user(name);
-        if (user.isEmpty()) {
-            return Decision.of(name.isEmpty() ? Decision.Cause.NO_LOGIN : Decision.Cause.UNKNOWN_USER);
-        }
-        if (!user.get().enabled()) {
-            return Decision.of(Decision.Cause.DISABLED);
-        }
-        Decision.Cause withoutRule = user.get().administrator() ? Decision.Cause.ADMINISTRATOR : Decision.Cause.NO_RULE;
-        return rules.deciding(name, operation, resource).map(Decision::by).orElseGet(() -> Decision.of(withoutRule));
+        return decide(Actor.of(name), operation, resource);
     }
 
-    /** Whether the user would be allowed if no rule denied anything. */
-    public boolean grants(String name, Operation operation, Resource resource) {
-        return user(name).filter(User::administrator).isPresent()
-                || Stream.of(name, User.EVERY)
+    /** Decides as if security were on. */
+    public Decision decide(Actor actor, Operation operation, Resource resource) {
+        List<User> rows = rowsOf(actor);
+        if (rows.isEmpty()) {
+            Decision.Cause unknown = actor.user().isEmpty() ? Decision.Cause.NO_LOGIN : Decision.Cause.UNKNOWN_USER;
+            return Decision.of(user(actor.user()).isPresent() ? Decision.Cause.DISABLED : unknown);
+        }
+        return rules.deciding(principalsOf(rows), operation, resource)
+                .map(Decision::by)
+                .or(() -> byOffice(rows, operation, resource))
+                .orElseGet(() -> Decision.of(Decision.Cause.NO_RULE));
+    }
+
+    /** Whether the actor would be allowed if no rule denied anything. */
+    public boolean grants(Actor actor, Operation operation, Resource resource) {
+        List<User> rows = rowsOf(actor);
+        return byOffice(rows, operation, resource).isPresent()
+                || principalsOf(rows).stream()
                         .flatMap(principal -> rules.of(principal).stream())
                         .anyMatch(rule -> !rule.deny() && rule.covers(operation, resource));
+    }
+
+    /** Returns the enabled rows of the user and its roles. A user that is disabled has none. */
+    public List<User> rowsOf(Actor actor) {
+        return user(actor.user()).filter(user -> !user.enabled()).isPresent()
+                ? List.of()
+                : actor.names()
+                        .flatMap(name -> user(name).stream())
+                        .filter(User::enabled)
+                        .toList();
+    }
+
+    private static List<String> principalsOf(List<User> rows) {
+        return Stream.concat(rows.stream().map(User::name), Stream.of(User.EVERY))
+                .toList();
+    }
+
+    /** Allows what one of these users may do without a rule. */
+    private Optional<Decision> byOffice(List<User> rows, Operation operation, Resource resource) {
+        boolean audits = Operation.DESCRIBE.includes(operation)
+                || (operation == Operation.READ && resource.equals(Resource.AUDIT_LOG));
+        for (User row : rows) {
+            if (row.administrator()) {
+                return Optional.of(Decision.held(Decision.Cause.ADMINISTRATOR, row, "an administrator"));
+            } else if (row.auditor() && audits) {
+                return Optional.of(Decision.held(Decision.Cause.AUDITOR, row, "an auditor"));
+            }
+        }
+        return Optional.empty();
     }
 
     // ---- changes

@@ -7,8 +7,9 @@ import java.util.Optional;
  * Whether a user may do an operation, and why.
  *
  * @param rule the deciding rule, if a rule has decided
+ * @param office says who is what, if that has decided: "the user is an auditor"
  */
-public record Decision(Cause cause, Optional<Rule> rule) {
+public record Decision(Cause cause, Optional<Rule> rule, String office) {
     public enum Cause {
         NO_LOGIN,
         UNKNOWN_USER,
@@ -16,19 +17,26 @@ public record Decision(Cause cause, Optional<Rule> rule) {
         DENIED_BY_RULE,
         NO_RULE,
         ALLOWED_BY_RULE,
-        ADMINISTRATOR
+        ADMINISTRATOR,
+        NAMESPACE_ADMINISTRATOR,
+        AUDITOR
     }
 
     public static Decision of(Cause cause) {
-        return new Decision(cause, Optional.empty());
+        return new Decision(cause, Optional.empty(), "");
+    }
+
+    static Decision held(Cause cause, User holder, String office) {
+        String subject = ForeignName.is(holder.name()) ? holder.name() : "the user";
+        return new Decision(cause, Optional.empty(), subject + " is " + office);
     }
 
     static Decision by(Rule rule) {
-        return new Decision(rule.deny() ? Cause.DENIED_BY_RULE : Cause.ALLOWED_BY_RULE, Optional.of(rule));
+        return new Decision(rule.deny() ? Cause.DENIED_BY_RULE : Cause.ALLOWED_BY_RULE, Optional.of(rule), "");
     }
 
     public boolean allowed() {
-        return cause == Cause.ALLOWED_BY_RULE || cause == Cause.ADMINISTRATOR;
+        return cause == Cause.ALLOWED_BY_RULE || !office.isEmpty();
     }
 
     public String explanation() {
@@ -39,7 +47,7 @@ public record Decision(Cause cause, Optional<Rule> rule) {
             case DENIED_BY_RULE -> "a rule denies it: " + rule.orElseThrow().label();
             case NO_RULE -> "no rule allows it";
             case ALLOWED_BY_RULE -> "a rule allows it: " + rule.orElseThrow().label();
-            case ADMINISTRATOR -> "the user is an administrator, and no rule denies it";
+            case ADMINISTRATOR, NAMESPACE_ADMINISTRATOR, AUDITOR -> office + ", and no rule denies it";
         };
     }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.security;
 
+import io.quorate.node.api.InternalTopic;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -13,6 +14,7 @@ import java.util.stream.Stream;
  */
 public record Resource(Kind kind, String name) {
     public static final Resource CLUSTER = new Resource(Kind.CLUSTER, "");
+    static final Resource AUDIT_LOG = topic(InternalTopic.AUDIT.topic());
 
     public enum Kind {
         TOPIC,

@@ -34,10 +34,10 @@ final class RuleTable {
         return rules.getOrDefault(principal, Collections.emptyNavigableMap());
     }
 
-    /** Returns a covering rule of the user or of all users. A rule that denies comes first. */
-    Optional<Rule> deciding(String user, Operation operation, Resource resource) {
+    /** Returns a covering rule of one of the principals. A rule that denies comes first. */
+    Optional<Rule> deciding(List<String> principals, Operation operation, Resource resource) {
         Rule allowing = null;
-        for (String principal : List.of(user, User.EVERY)) {
+        for (String principal : principals) {
             NavigableMap<String, List<Rule>> byName = byName(principal);
             Map.Entry<String, List<Rule>> entry = byName.floorEntry(resource.name());
             while (entry != null) {
@@ -45,7 +45,9 @@ final class RuleTable {
                     if (rule.deny() && rule.covers(operation, resource)) {
                         return Optional.of(rule);
                     }
-                    if (allowing == null && rule.covers(operation, resource) && !isOverruled(user, rule, resource)) {
+                    if (allowing == null
+                            && rule.covers(operation, resource)
+                            && !isOverruled(principals, rule, resource)) {
                         allowing = rule;
                     }
                 }
@@ -56,9 +58,9 @@ final class RuleTable {
     }
 
     /** A right on the cluster extends to topics only while no rule denies it on the cluster. */
-    private boolean isOverruled(String user, Rule allowing, Resource resource) {
+    private boolean isOverruled(List<String> principals, Rule allowing, Resource resource) {
         return allowing.resource().kind() != resource.kind()
-                && deciding(user, allowing.operation(), allowing.resource())
+                && deciding(principals, allowing.operation(), allowing.resource())
                         .filter(Rule::deny)
                         .isPresent();
     }

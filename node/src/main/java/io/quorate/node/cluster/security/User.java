@@ -12,11 +12,18 @@ import java.util.regex.Pattern;
  * @param name a local name, or a {@link ForeignName}
  * @param id tells this user from a deleted one with the same name
  * @param administrator whether the user may do everything that no rule denies
+ * @param auditor whether the user may describe everything, list users and rights, and read the audit log
  * @param passwords the valid passwords, newest first; at most two
  * @param sans subject alternative names that identify the user, as {@link #normalSan} writes them
  */
 public record User(
-        String name, long id, boolean enabled, boolean administrator, List<Password> passwords, List<String> sans) {
+        String name,
+        long id,
+        boolean enabled,
+        boolean administrator,
+        boolean auditor,
+        List<Password> passwords,
+        List<String> sans) {
     /** In rules and quotas: every user who has logged in. */
     public static final String EVERY = "*";
 
@@ -31,7 +38,7 @@ public record User(
     }
 
     User withPasswords(List<Password> others) {
-        return new User(name, id, enabled, administrator, others, sans);
+        return new User(name, id, enabled, administrator, auditor, others, sans);
     }
 
     boolean hasStoredLogin() {

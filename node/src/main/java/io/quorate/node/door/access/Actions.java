@@ -81,8 +81,11 @@ public final class Actions {
     public static final Action DESCRIBE_SETTINGS = anyUser("DescribeConfigs");
     public static final Action PLAN_SETTINGS = anyUser("AlterConfigs");
 
-    // These only work out the changes. Each change then passes the door as CHANGE_CLUSTER, and is audited.
+    // These only work out the changes. Each change then passes the door by itself, and is audited.
     public static final Action PLAN_ELECTIONS = administrative("ElectLeaders");
+    public static final Action PLAN_QUOTAS = administrative("AlterClientQuotas");
+    public static final Action PLAN_RULES = administrative("AddAcls");
+    public static final Action PLAN_PASSWORDS = administrative("AlterUserScramCredentials");
     public static final Action PLAN_MOVES = administrative("AlterPartitionReassignments");
 
     public static final Action DESCRIBE_CLUSTER_SETTINGS =
@@ -94,11 +97,11 @@ public final class Actions {
     public static final Action WHO_AM_I =
             anyUser("WhoAmI").charged(Charge.NOTHING).duringOutage();
     public static final Action SET_SECURITY_MODE = onCluster(administrative("SetSecurityMode"));
-    public static final Action LIST_USERS = administrative("ListUsers");
+    public static final Action LIST_USERS = overseeing("ListUsers");
     public static final Action ADD_ACLS = onCluster(administrative("AddAcls"));
     public static final Action REMOVE_ACLS = onCluster(administrative("RemoveAcls"));
     public static final Action SET_QUOTA = onCluster(administrative("SetQuota")).charged(Charge.NOTHING);
-    public static final Action LIST_QUOTAS = administrative("ListQuotas");
+    public static final Action LIST_QUOTAS = overseeing("ListQuotas");
 
     /** Needs a login, because strangers must not hold streams open. */
     public static final Action WATCH_HEALTH =
@@ -320,17 +323,17 @@ public final class Actions {
 
     /** @param user empty for all users */
     public static Action listTokens(String user) {
-        return personal("ListTokens", caller -> caller.is(user));
+        return personal("ListTokens", caller -> caller.is(user) || caller.oversees());
     }
 
     /** @param principal empty for all principals */
     public static Action listAcls(String principal) {
-        return personal("ListAcls", caller -> caller.is(principal));
+        return personal("ListAcls", caller -> caller.is(principal) || caller.oversees());
     }
 
     /** @param user empty for the caller */
     public static Action checkAccess(String user) {
-        return personal("CheckAccess", caller -> isSelf(user, caller));
+        return personal("CheckAccess", caller -> isSelf(user, caller) || caller.oversees());
     }
 
     private static boolean isSelf(String user, Caller caller) {
@@ -365,6 +368,11 @@ public final class Actions {
 
     private static Action administrative(String name) {
         return needs(name, Right.ALTER_CLUSTER);
+    }
+
+    /** For lists that an auditor may see too. */
+    private static Action overseeing(String name) {
+        return personal(name, Caller::oversees);
     }
 
     /** Administrative, unless the action is about the caller. */

@@ -5,11 +5,13 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
+import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.AuditEvent.Outcome;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Security;
+import io.quorate.node.cluster.security.User;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Identity;
 import io.quorate.node.door.login.Login;
@@ -127,6 +129,10 @@ public final class Caller {
         return login().map(Login::user);
     }
 
+    public Actor actor() {
+        return Actor.of(user().orElse(""));
+    }
+
     /** Empty if {@link #user} is. */
     public Optional<Login> login() {
         return identity instanceof Login login ? Optional.of(login) : Optional.empty();
@@ -218,6 +224,12 @@ public final class Caller {
         return security.state().token(id).filter(token -> is(token.user())).isPresent();
     }
 
+    /** Whether the caller may list all users and rights: it alters the cluster, or is an auditor. */
+    boolean oversees() {
+        return may(Right.ALTER_CLUSTER)
+                || (security.state().rowsOf(actor()).stream().anyMatch(User::auditor) && may(Right.DESCRIBE_CLUSTER));
+    }
+
     boolean isRestricted() {
         return security.state().mode() == SecurityMode.ON;
     }
@@ -228,12 +240,12 @@ public final class Caller {
     }
 
     private Decision decide(Right right) {
-        return security.state().decide(user().orElse(""), right.operation(), right.resource());
+        return security.state().decide(actor(), right.operation(), right.resource());
     }
 
     /** Whether a rule allows this or the user is an administrator, whatever other rules deny. */
     boolean isGranted(Right right) {
-        return security.state().grants(user().orElse(""), right.operation(), right.resource());
+        return security.state().grants(actor(), right.operation(), right.resource());
     }
 
     // ---- answers

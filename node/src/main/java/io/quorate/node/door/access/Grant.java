@@ -11,6 +11,7 @@ import io.quorate.node.api.Topology;
 import io.quorate.node.api.TransactionApi;
 import io.quorate.node.api.TransactionDescription;
 import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Rule;
 import io.quorate.node.cluster.security.Security;
@@ -182,10 +183,12 @@ public final class Grant {
         return show(principal.isEmpty() ? state.rules() : state.rulesOf(principal), VisibleParts::ofRules);
     }
 
-    /** Answers as if security were on. */
+    /** Answers as if security were on. Only the caller's own roles are known. */
     public Decision decide(String user, Right right) {
         return show(
-                security().state().decide(user, right.operation(), right.resource()),
+                security()
+                        .state()
+                        .decide(caller.is(user) ? caller.actor() : Actor.of(user), right.operation(), right.resource()),
                 (decision, viewer) -> VisibleParts.ofDecision(decision, right, viewer));
     }
 

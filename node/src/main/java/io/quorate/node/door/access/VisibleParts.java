@@ -129,10 +129,10 @@ final class VisibleParts {
         return hidden && !viewer.caller().isGranted(asked) ? Decision.of(Decision.Cause.NO_RULE) : all;
     }
 
-    /** A prefix counts as a name. A user who manages the rules sees all of them. */
+    /** A prefix counts as a name. A user who oversees the rules sees all of them. */
     static List<Rule> ofRules(List<Rule> all, Viewer viewer) {
         Caller caller = viewer.caller();
-        return caller.may(Right.ALTER_CLUSTER)
+        return caller.oversees()
                 ? all
                 : all.stream()
                         .filter(rule -> rule.resource().name().isEmpty()

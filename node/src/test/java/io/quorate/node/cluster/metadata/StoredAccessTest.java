@@ -138,6 +138,7 @@ class StoredAccessTest {
                         "ada",
                         Optional.of(true),
                         Optional.of(false),
+                        Optional.of(true),
                         List.of("dns:b"),
                         List.of("dns:a"),
                         OptionalInt.of(0)),

@@ -25,14 +25,30 @@ public final class AccessChanges {
         return new AccessChange.CreateUser(name, true, Optional.of(password("a")), List.of(sans));
     }
 
+    public static AccessChange auditor(String name) {
+        return new AccessChange.CreateUser(name, false, true, Optional.empty(), List.of());
+    }
+
     public static AccessChange disable(String name) {
         return new AccessChange.AlterUser(
-                name, Optional.of(false), Optional.empty(), List.of(), List.of(), OptionalInt.empty());
+                name,
+                Optional.of(false),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                OptionalInt.empty());
     }
 
     static AccessChange keepPasswords(String name, int count) {
         return new AccessChange.AlterUser(
-                name, Optional.empty(), Optional.empty(), List.of(), List.of(), OptionalInt.of(count));
+                name,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                OptionalInt.of(count));
     }
 
     public static AccessChange token(String id, String user, long created, long expires) {

@@ -25,6 +25,7 @@ import io.quorate.v1.ListAclsResponse;
 import io.quorate.v1.ListUsersResponse;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -110,6 +111,58 @@ class AccessStateTest {
         assertEquals(
                 allowed,
                 state.decide("ada", Operation.DESCRIBE, Resource.CLUSTER).allowed());
+    }
+
+    @ParameterizedTest(name = "{0} {1} {2} is {3}")
+    @CsvSource({
+        "DESCRIBE, CLUSTER, '', AUDITOR",
+        "DESCRIBE_CONFIGS, TOPIC, orders, AUDITOR",
+        "DESCRIBE, GROUP, shop, AUDITOR",
+        "READ, TOPIC, @audit, AUDITOR",
+        "READ, TOPIC, @groups, NO_RULE",
+        "READ, GROUP, @audit, NO_RULE",
+        "READ, TOPIC, orders, NO_RULE",
+        "DELETE, TOPIC, @audit, NO_RULE",
+        "ALTER_CONFIGS, CLUSTER, '', NO_RULE",
+        "DESCRIBE, TOPIC, secret, DENIED_BY_RULE"
+    })
+    @DisplayName("let an auditor describe what no rule denies, and read only the audit log")
+    void auditor(Operation operation, Resource.Kind kind, String name, Decision.Cause cause) {
+        given(AccessChanges.auditor("eve"), add("deny * ALL TOPIC secret"));
+        AccessState restored = new AccessState(AccessCodec.decode(AccessCodec.encode(state.image())));
+
+        assertEquals(
+                cause,
+                restored.decide("eve", operation, new Resource(kind, name)).cause());
+    }
+
+    @Test
+    @DisplayName("give a user the rules and flags of its enabled roles, unless its own row denies or is disabled")
+    void roles() {
+        Actor ada = new Actor("corp:user:ada", List.of("corp:role:gone", "corp:role:audit", "corp:role:dev"));
+        Function<Operation, String> onOrders = operation ->
+                state.decide(ada, operation, Resource.topic("orders")).explanation();
+        given(add("allow * WRITE TOPIC orders"));
+        assertEquals("there is no such user", onOrders.apply(Operation.WRITE));
+
+        given(AccessChanges.auditor("corp:role:audit"));
+        assertEquals(
+                Decision.Cause.AUDITOR,
+                state.decide(ada, Operation.DESCRIBE, Resource.CLUSTER).cause());
+        given(
+                new AccessChange.CreateUser("corp:role:dev", false, Optional.empty(), List.of()),
+                add("allow corp:role:dev READ TOPIC or*"));
+        assertEquals("a rule allows it: allow corp:role:dev to read topic \"or*\"", onOrders.apply(Operation.READ));
+
+        given(disable("corp:role:dev"));
+        assertEquals("no rule allows it", onOrders.apply(Operation.READ));
+        given(
+                new AccessChange.CreateUser(ada.user(), false, Optional.empty(), List.of()),
+                add("deny corp:user:ada DESCRIBE TOPIC orders"));
+        assertFalse(
+                state.decide(ada, Operation.DESCRIBE, Resource.topic("orders")).allowed());
+        given(disable(ada.user()));
+        assertEquals("the user is disabled", onOrders.apply(Operation.WRITE));
     }
 
     @Test

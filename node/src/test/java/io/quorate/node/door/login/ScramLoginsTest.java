@@ -81,7 +81,7 @@ class ScramLoginsTest {
         assertEquals(List.of("ann", "ann"), List.of(outcome(byNew), outcome(byOld)));
 
         security.apply(new AccessChange.AlterUser(
-                "ann", Optional.empty(), Optional.empty(), List.of(), List.of(), OptionalInt.of(1)));
+                "ann", Optional.empty(), Optional.empty(), Optional.empty(), List.of(), List.of(), OptionalInt.of(1)));
 
         assertEquals(List.of("ann", "the password was revoked"), List.of(outcome(byNew), outcome(byOld)));
     }

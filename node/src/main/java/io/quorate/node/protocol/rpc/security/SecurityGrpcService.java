@@ -105,7 +105,9 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
                     .setQuota(toProto(name, state.quotaOf(name)))
                     .addAllAcls(toProto(grant.rulesOf(name)))
                     .addAllAcls(toProto(grant.rulesOf(User.EVERY))));
-            return response.build();
+            return response.setAuditor(
+                            state.rowsOf(grant.caller().actor()).stream().anyMatch(User::auditor))
+                    .build();
         });
     }
 
@@ -152,7 +154,8 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
                     node,
                     client,
                     name,
-                    once.apply(new AccessChange.CreateUser(name, request.getAdministrator(), password, sans)),
+                    once.apply(new AccessChange.CreateUser(
+                            name, request.getAdministrator(), request.getAuditor(), password, sans)),
                     user -> CreateUserResponse.newBuilder()
                             .setUser(toProto(user))
                             .build());
