@@ -18,7 +18,13 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** Measures in turns how long a read of a partition's last record takes at each level of freshness. */
+/**
+ * Measures in turns how long a read of a partition's last record takes at each level of freshness.
+ *
+ * <p>The client reads at a follower, unless the level needs the leader. A time lasts from opening the reader to the end of
+ * the log. Each level reads 300 times without writes, and 300 times right after an append of its own. The bound is 1 s. Two
+ * rounds warm up, and five count.
+ */
 public final class FreshnessComparison {
     private static final String TOPIC = "freshness";
     private static final int WARM_UP_ROUNDS = 2;

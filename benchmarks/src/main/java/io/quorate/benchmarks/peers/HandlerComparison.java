@@ -16,7 +16,12 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Measures a member with one handler and one with 64 in turns, on one partition. Each call of a handler waits 10 ms. */
+/**
+ * Measures a member with one handler and one with 64 in turns, on one partition. Each call of a handler waits 10 ms.
+ *
+ * <p>The records have 1,000 keys in random order. One round warms up, and five rounds of 3 s count. A run lasts from the
+ * first call of the handler until {@code run} returns.
+ */
 public final class HandlerComparison {
     private static final String TOPIC = "handlers";
     private static final int WAIT_MILLIS = 10;

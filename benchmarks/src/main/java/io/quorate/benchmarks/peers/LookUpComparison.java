@@ -20,7 +20,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/** Measures in turns a look-up of a key in the packs of a compacted topic, and a read of one record at its offset. */
+/**
+ * Measures in turns a look-up of a key in the packs of a compacted topic, and a read of one record at its offset.
+ *
+ * <p>The topic has 50,000 keys. Three rounds warm up, and five count.
+ */
 public final class LookUpComparison {
     private static final String TOPIC = "table";
     private static final int KEYS = 50_000;

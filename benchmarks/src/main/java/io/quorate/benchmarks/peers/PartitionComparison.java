@@ -26,6 +26,13 @@ import org.apache.kafka.common.KafkaException;
  * <p>Each workload has a topic of its own, which is deleted afterwards. So no log pays for the partitions of another
  * workload. Clusters that wait are idle, not stopped: a stopped one would wake up with expired sessions and unfinished
  * writes.
+ *
+ * <p>The processor time of the nodes is per record written, or per record delivered if the load only reads. The inverse of
+ * their busiest thread's time projects the most records per second on any number of cores. The disk's own longest flush is
+ * that of a file beside the nodes: a round in which it is long has met a stall of the machine.
+ *
+ * <p>Quorate's readers that discard skip whole batches, while Kafka's consumer still finds each record. So use them only to
+ * compare settings of one log.
  */
 public final class PartitionComparison {
     /** A warm-up is as long as this many turns. On two cores, the JVMs compile for half a minute under each new load. */

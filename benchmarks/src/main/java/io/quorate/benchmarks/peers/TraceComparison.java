@@ -31,6 +31,9 @@ import java.util.function.Function;
  *
  * <p>With the launcher of another build in place of the word {@code on}, a cluster of each build takes turns, and
  * neither has traces. That shows what they cost while they are off.
+ *
+ * <p>Runs last 0.5 s. For each load, 60 rounds warm up, and 90 count. Two costs fall on both producers, so the figures lack
+ * them: the threads that send and collect the spans, and two readings of the clock for each batch.
  */
 public final class TraceComparison {
     private static final String TOPIC = "load";

@@ -36,6 +36,10 @@ import java.util.stream.IntStream;
 /**
  * Measures what the console's API costs in a cluster of 12,000 partitions: the throughput without and with ten open
  * watches, in turns, and the time of each call that a screen makes.
+ *
+ * <p>One partition takes records of 1 KiB. The watches are spread over all nodes, name five partitions each, and are open
+ * for a minute first. Runs last 2 s: 10 rounds warm up, and 30 count. The calls are timed afterwards, in nine rounds without
+ * load. The directory needs 55 GiB.
  */
 public final class WatchComparison {
     private static final String TOPIC = "load";

@@ -31,6 +31,10 @@ import java.util.zip.CRC32C;
  *
  * <p>The header can be verified without the payload. So a reader can skip payloads, and knows which entry a damaged
  * payload belongs to.
+ *
+ * <p>The types are 0 no-op, 1 records, 2 command and 3 membership. A payload has at most 64 MiB. That of a membership has
+ * three lists of node ids: voters, outgoing voters and learners. Each list is a count and up to 256 ids, 4 bytes each. The
+ * version of the partition's placement follows in 4 bytes, unless it is 0.
  */
 public final class FrameFormat {
     public static final int HEADER_BYTES = 56;

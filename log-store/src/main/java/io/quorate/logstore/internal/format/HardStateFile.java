@@ -50,6 +50,9 @@ import java.util.function.UnaryOperator;
  * is durable: they are raised after data is forced, and lowered before data is removed.
  *
  * <p>Thread-safe. Forcing the marks also writes a term and vote that were put but not yet forced.
+ *
+ * <p>A reservation of 0 stands for 100,000 offsets. Releases below feature level 2 write 0. So if the log is longer than
+ * its reservation, the bound is a guess: a million more than the log still shows.
  */
 public final class HardStateFile implements AutoCloseable {
     public static final String NAME = "hardstate";

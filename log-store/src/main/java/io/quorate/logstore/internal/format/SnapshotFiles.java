@@ -30,6 +30,13 @@ import java.util.TreeSet;
  *
  * <p>Opening a log verifies only the two newest intact snapshots, so a long log opens as fast as a short one. The
  * others are verified when they are needed. Not thread-safe.
+ *
+ * <p>A segment is trimmed only if the newest two snapshots cover it. The mark of the first segment is raised and durable.
+ * Then the segment's file and sidecar are deleted, and the directory is forced. Only then may the next segment go.
+ *
+ * <p>Another replica's snapshot replaces a log in this order: the snapshot is made durable, then the mark "being replaced".
+ * All segments are deleted, an empty one is made, and the mark is cleared. A crash before the mark leaves the old log, and
+ * a later one the new log.
  */
 public final class SnapshotFiles {
     public static final String SUFFIX = ".snapshot";

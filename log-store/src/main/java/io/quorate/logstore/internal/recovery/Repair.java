@@ -36,6 +36,13 @@ import java.util.Optional;
  * Repairs damage in the files of a log that no other thread uses. It writes the intact and the fetched entries to a
  * temporary file, forces it, and renames it over the damaged segment. A crash leaves the old file or the new one.
  *
+ * <p>The fetched entries must fit between their neighbours, and match every intact header of a damaged payload. If the end
+ * of the log is replaced, the later segments are deleted first; a crash in between leaves damage. While only a part has been
+ * repaired, the mark of durable entries keeps the log damaged.
+ *
+ * <p>If a snapshot covers the damage, the entries after it in the same segment are copied to {@code <base index>.log.kept.tmp}
+ * and forced. The next write of the marks makes that file the first segment.
+ *
  * @param segments the segments of the log when the damage was found
  */
 public record Repair(

@@ -35,6 +35,8 @@ import java.util.TreeSet;
  *
  * <p>At most {@value #MAX_SPARES} spares are kept, and none if the disk is nearly full. A restart deletes them like
  * all temporary files.
+ *
+ * <p>A start never deletes the sector checksums of trimmed segments, because the active segment may reuse one of their files.
  */
 public final class Recycler {
     public static final String SPARE_SUFFIX = ".spare" + DurableFile.TEMPORARY_SUFFIX;

@@ -28,6 +28,10 @@ import java.util.TreeMap;
  *
  * <p>{@value #NAME} holds everything else. It is a {@link CheckedFile} with the magic "QRTMEMB\n" and a
  * {@code quorate.internal.v1.KnownPeers}.
+ *
+ * <p>While only a peer's word supports its disk id, the earlier one is there too, and each has a stamp. A directory without
+ * {@value #SEEN} is accepted, because older releases did not have it. A release that rewrites a file loses the fields that
+ * it does not know.
  */
 public final class KnownPeersFile {
     static final String NAME = "MEMBERS";

@@ -20,6 +20,9 @@ import java.util.function.LongConsumer;
  * The records of a partition below the start of its Raft log: a manifest, and the packs that it names. Every read
  * verifies its blocks, and throws {@link DamagedBaseException} if one is bad. No file stays open between calls. Any
  * thread.
+ *
+ * <p>The file of its snapshot has the magic "QRTBSNP\n". Then come the term and index of the last entry and the next offset
+ * (8 bytes each), the sizes of state and membership (4 each), and their bytes.
  */
 public record Base(Shelf shelf, Manifest manifest) {
     static final int PIECE_BYTES = 1 << 20;

@@ -13,6 +13,9 @@ import java.util.zip.CRC32C;
  * only at the place where it was written.
  *
  * <p>The <em>content</em> of a file is what is left without the CRCs. It starts with a magic and a version.
+ *
+ * <p>Zeros fill the last block, and positions count only content. In the archive, a message of {@code archive.proto} follows
+ * its length (4). There a pack's CRCs cover its name in a base, so a copy has the same bytes.
  */
 public final class Blocks {
     static final int BYTES = 4096;

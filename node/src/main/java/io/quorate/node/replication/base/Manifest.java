@@ -21,6 +21,18 @@ import java.util.stream.Stream;
 /**
  * Lists the packs of a base. They have all records from the start offset to the floor that compaction has not dropped.
  *
+ * <p>The magic is "QRTMANI\n". Fields have 8 bytes, unless a size is given. A step is three fields: generation, number and
+ * a random number. Each list starts with its count (4).
+ *
+ * <pre>
+ *   manifest      step | previous step | term and index of the last entry, and of the entry at the floor | start offset
+ *                 floor | swept offset | time and removed bytes of the last sweep | horizon | rows, see {@link Pack}
+ *                 step and file size of the snapshot, 0 for none | breaks | confirmations | locations, up to a zero
+ *   break         generation before and after it | offset | time | first doubted offset | generation of the doubted records
+ *   confirmation  a swept offset | a time by which all members had it
+ *   location      number of the row, from 1 (4) | folder | step | first and last index
+ * </pre>
+ *
  * @param predecessor the manifest from which this one was made
  * @param lastEntry the newest entry that its builder had applied
  * @param floorEntry the last entry of the log that went into packs

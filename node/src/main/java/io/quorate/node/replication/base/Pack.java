@@ -16,6 +16,20 @@ import java.util.Optional;
  *   row        at the end of the last block, in case the manifest is lost
  * </pre>
  *
+ * <p>The magic is "QRTPACK\n". Fields have 8 bytes, unless a size is given:
+ *
+ * <pre>
+ *   batch   base offset | offsets that it spans (4) | records (4) | generation | append time | size (4) | the record batch
+ *   mark    position and base offset of a batch | highest append time up to the next mark, at least 16 KiB further on
+ *   key     the first 16 bytes of its SHA-256 | position of its batch (5) | its number among the records with keys (3)
+ *   row     step (24) | part (4) | first offset | next offset | position of the marks | marks (4) | records | keys (4)
+ *           records without a key | tombstones (4) | undecodable batches (4) | offsets of the first tombstone and of the
+ *           first undecodable batch | lowest and highest append time | highest record time
+ * </pre>
+ *
+ * <p>In a verbatim pack, an entry without records is a batch that spans no offset, and has its type in place of the number
+ * of records. A full pack negates that number for an aborted batch.
+ *
  * @param part counts the packs of the step, from 0
  * @param baseOffset of its first record
  * @param nextOffset after its last record

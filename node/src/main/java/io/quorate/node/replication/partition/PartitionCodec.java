@@ -13,8 +13,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Encodes and decodes a partition's commands and snapshots. Integers are big-endian; docs/internals/formats.md has the
- * tables.
+ * Encodes and decodes a partition's commands and snapshots. Integers are big-endian.
  *
  * <pre>
  *   command   version 1 (1) | kind 1: trim (1) | low-water mark (8) | first index to keep (8)

@@ -13,6 +13,10 @@ import java.util.Optional;
 /**
  * Encodes the state of a coordinator: the version, the highest generation of a deleted group, and a list of groups.
  * All lists are sorted, so equal states have equal bytes.
+ *
+ * <p>A group has its name, generation, kind, time of last use, the round of a classic group, its members, their parts in that
+ * round, owners and offsets. Version 2 adds the leader epoch of each offset, the subscription of each KIP-848 member, and an
+ * unfinished restatement. Version 3 adds the staged offsets with their transactions.
  */
 final class SnapshotCodec {
 
