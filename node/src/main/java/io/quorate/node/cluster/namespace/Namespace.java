@@ -6,7 +6,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -14,18 +16,28 @@ import java.util.stream.Stream;
  *
  * @param limits only those that are set
  * @param administrators users or roles that exist, sorted
- * @param full whether its topics store more than its limit, as the registry's leader last measured
+ * @param reached the limits that the registry's leader has found reached, of those that the registry cannot count itself
  */
 public record Namespace(
-        String prefix, Map<Limit, Long> limits, TopicDefaults defaults, List<String> administrators, boolean full) {
+        String prefix,
+        Map<Limit, Long> limits,
+        TopicDefaults defaults,
+        List<String> administrators,
+        Set<Limit> reached) {
     public Namespace {
         limits = Collections.unmodifiableMap(new TreeMap<>(limits));
         administrators = administrators.stream().distinct().sorted().toList();
+        reached = Collections.unmodifiableSet(new TreeSet<>(reached));
     }
 
     /** Returns a namespace without limits, defaults and administrators. */
     public static Namespace of(String prefix) {
-        return new Namespace(prefix, Map.of(), TopicDefaults.NONE, List.of(), false);
+        return new Namespace(prefix, Map.of(), TopicDefaults.NONE, List.of(), Set.of());
+    }
+
+    /** Whether appends to its topics are refused. */
+    public boolean full() {
+        return reached.contains(Limit.STORED_BYTES);
     }
 
     public boolean covers(String name) {
@@ -67,7 +79,7 @@ public record Namespace(
                             replicationFactor.orElse(before.defaults.replicationFactor()),
                             new TopicSettings.Change(allSettings)),
                     Stream.concat(kept, addAdministrators.stream()).toList(),
-                    before.full);
+                    before.reached);
         }
     }
 }

@@ -10,6 +10,9 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Converts namespaces and their changes to and from the messages of the API, which the registry stores too. */
 public final class NamespaceCodec {
@@ -21,6 +24,7 @@ public final class NamespaceCodec {
                 .setPrefix(row.prefix())
                 .setLimits(encode(row.limits()))
                 .addAllAdministrators(row.administrators())
+                .addAllReached(row.reached().stream().map(Limit::field).toList())
                 .setFull(row.full());
         TopicDefaults defaults = row.defaults();
         return message.setDefaults(
@@ -38,7 +42,9 @@ public final class NamespaceCodec {
                 decode(message.getLimits()),
                 new TopicDefaults(defaults.getPartitions(), defaults.getReplicationFactor(), settingsOf(defaults)),
                 message.getAdministratorsList(),
-                message.getFull());
+                Stream.of(Limit.values())
+                        .filter(limit -> message.getReachedList().contains(limit.field()))
+                        .collect(Collectors.toCollection(TreeSet::new)));
     }
 
     public static AlterNamespaceRequest encode(Namespace.Edit edit) {

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -87,11 +88,11 @@ public final class NamespaceTable {
         return new Result.Ok<>(byPrefix.remove(prefix) == null ? 0 : 1);
     }
 
-    public Result<Integer> setFull(String prefix, boolean full) {
+    public Result<Integer> setFull(String prefix, Set<Limit> reached) {
         Namespace row = byPrefix.get(prefix);
-        return row == null || row.full() == full
+        return row == null || row.reached().equals(reached)
                 ? new Result.Ok<>(0)
-                : put(new Namespace(prefix, row.limits(), row.defaults(), row.administrators(), full));
+                : put(new Namespace(prefix, row.limits(), row.defaults(), row.administrators(), reached));
     }
 
     /** A later user with the name of a deleted one must not inherit its namespaces. */
@@ -101,7 +102,7 @@ public final class NamespaceTable {
                 row.limits(),
                 row.defaults(),
                 row.administrators().stream().filter(name -> !name.equals(user)).toList(),
-                row.full()));
+                row.reached()));
     }
 
     private Result<Integer> put(Namespace row) {

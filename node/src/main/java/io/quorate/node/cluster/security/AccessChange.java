@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.security;
 
 import io.quorate.node.api.SecurityMode;
+import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.feature.Feature;
 import io.quorate.raft.log.Payload;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -268,8 +270,8 @@ public sealed interface AccessChange {
         }
     }
 
-    /** The registry's leader sets {@link Namespace#full}. No client can ask for it. */
-    record SetFull(String prefix, boolean full) implements AccessChange {
+    /** The registry's leader sets {@link Namespace#reached}. No client can ask for it. */
+    record SetFull(String prefix, Set<Limit> reached) implements AccessChange {
         @Override
         public Kind kind() {
             return Kind.SET_FULL;

@@ -14,6 +14,7 @@ import io.quorate.internal.v1.StoredPassword;
 import io.quorate.internal.v1.StoredRules;
 import io.quorate.internal.v1.StoredToken;
 import io.quorate.internal.v1.StoredUser;
+import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.NamespaceCodec;
 import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
@@ -79,7 +80,9 @@ public final class AccessCodec {
             case DELETE_NAMESPACE -> command.setDeleteNamespace(((AccessChange.DeleteNamespace) change).prefix());
             case SET_FULL -> {
                 AccessChange.SetFull set = (AccessChange.SetFull) change;
-                command.getSetFullBuilder().setPrefix(set.prefix()).setFull(set.full());
+                command.getSetFullBuilder()
+                        .setPrefix(set.prefix())
+                        .addAllReached(set.reached().stream().map(Limit::field).toList());
                 yield command;
             }
         };
@@ -134,7 +137,8 @@ public final class AccessCodec {
             case DELETE_NAMESPACE -> new AccessChange.DeleteNamespace(command.getDeleteNamespace());
             case SET_FULL ->
                 new AccessChange.SetFull(
-                        command.getSetFull().getPrefix(), command.getSetFull().getFull());
+                        command.getSetFull().getPrefix(),
+                        NamespaceCodec.decode(command.getSetFull()).reached());
             case COMMAND_NOT_SET ->
                 throw new IllegalArgumentException(
                         "a change of users or rights that this release does not know; a newer one wrote it");

@@ -298,7 +298,7 @@ public final class AccessState {
             case DELETE_NAMESPACE -> namespaces.delete(((AccessChange.DeleteNamespace) change).prefix());
             case SET_FULL -> {
                 AccessChange.SetFull set = (AccessChange.SetFull) change;
-                yield namespaces.setFull(set.prefix(), set.full());
+                yield namespaces.setFull(set.prefix(), set.reached());
             }
             case SET_QUOTA -> {
                 AccessChange.SetQuota set = (AccessChange.SetQuota) change;
