@@ -66,7 +66,12 @@ public final class GroupDetails {
                 .orElse(0);
     }
 
-    public void list(String prefix, Page page, Visibility sees, Consumer<Result<ListGroupSummariesResponse>> answer) {
+    public void list(
+            String prefix,
+            String contains,
+            Page page,
+            Visibility sees,
+            Consumer<Result<ListGroupSummariesResponse>> answer) {
         rounds.registry()
                 .orRefuse(
                         answer,
@@ -87,7 +92,9 @@ public final class GroupDetails {
                                     group.getTopicsList().forEach(topic -> topics.add(topic.getTopic()));
                                 }
                             }
-                            List<String> names = sees.groups(List.copyOf(all.keySet()));
+                            List<String> names = sees.groups(all.keySet().stream()
+                                    .filter(Page.names(prefix, contains))
+                                    .toList());
                             Set<String> seenTopics = new LinkedHashSet<>(sees.topics(List.copyOf(topics)));
                             ListGroupSummariesResponse.Builder response = ListGroupSummariesResponse.newBuilder()
                                     .setCoverage(round.coverage(rounds.nowMillis()))

@@ -3,6 +3,7 @@ package io.quorate.node.cluster.inspection;
 
 import io.quorate.internal.v1.NodeReport;
 import io.quorate.node.cluster.report.Load;
+import io.quorate.node.cluster.report.Traffic;
 import io.quorate.v1.Figures;
 import io.quorate.v1.GetHistoryRequest;
 import io.quorate.v1.GetHistoryResponse;
@@ -11,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
@@ -58,13 +60,44 @@ public final class History {
 
     /** @param request with its limit set */
     static GetHistoryResponse.Builder select(List<Map<Integer, HistoryPoint>> steps, GetHistoryRequest request) {
-        List<HistoryPoint> points = steps.stream()
-                .flatMap(step -> Stream.ofNullable(step.get(request.getNodeId())))
-                .filter(point -> point.getTimeMs() >= request.getSinceMs())
-                .toList();
+        return thinned(
+                steps.stream().flatMap(step -> Stream.ofNullable(step.get(request.getNodeId()))),
+                1_000L * STEP_SECONDS,
+                request);
+    }
+
+    /**
+     * Adds up what the nodes report of one topic. It leaves out the times that a node with a replica does not cover,
+     * because their sums would look like a lull.
+     */
+    static GetHistoryResponse.Builder ofTopic(
+            Map<Integer, NodeReport> reports, Set<Integer> holders, GetHistoryRequest request) {
+        Map<Long, Figures.Builder> sums = new TreeMap<>();
+        reports.forEach((node, report) -> {
+            for (HistoryPoint point : report.getTrafficList()) {
+                Figures part = point.getFigures();
+                Figures.Builder sum = sums.computeIfAbsent(point.getTimeMs(), time -> Figures.newBuilder());
+                sum.setAppendRecordsPerSecond(sum.getAppendRecordsPerSecond() + part.getAppendRecordsPerSecond())
+                        .setAppendBytesPerSecond(sum.getAppendBytesPerSecond() + part.getAppendBytesPerSecond())
+                        .setReadBytesPerSecond(sum.getReadBytesPerSecond() + part.getReadBytesPerSecond())
+                        .setNodes(sum.getNodes() + (holders.contains(node) ? 1 : 0));
+            }
+        });
+        long answering = holders.stream().filter(reports::containsKey).count();
+        return thinned(
+                sums.entrySet().stream()
+                        .filter(sum -> answering > 0 && sum.getValue().getNodes() == answering)
+                        .map(sum -> point(sum.getKey(), sum.getValue().build())),
+                Traffic.STEP_MILLIS,
+                request);
+    }
+
+    private static GetHistoryResponse.Builder thinned(
+            Stream<HistoryPoint> all, long stepMillis, GetHistoryRequest request) {
+        List<HistoryPoint> points =
+                all.filter(point -> point.getTimeMs() >= request.getSinceMs()).toList();
         int together = Math.max(1, (points.size() + request.getMaxPoints() - 1) / request.getMaxPoints());
-        GetHistoryResponse.Builder response =
-                GetHistoryResponse.newBuilder().setStepMs(1_000L * STEP_SECONDS * together);
+        GetHistoryResponse.Builder response = GetHistoryResponse.newBuilder().setStepMs(stepMillis * together);
         for (int from = 0; from < points.size(); from += together) {
             List<HistoryPoint> part = points.subList(from, Math.min(points.size(), from + together));
             response.addPoints(point(

@@ -5,6 +5,7 @@ import io.quorate.internal.v1.NodeReport;
 import io.quorate.internal.v1.ReportRequest;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.report.Load;
 import io.quorate.node.cluster.report.Reporter;
 import io.quorate.node.cluster.report.Shared;
@@ -26,6 +27,8 @@ import io.quorate.v1.ListTopicSummariesRequest;
 import io.quorate.v1.ListTopicSummariesResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -82,6 +85,7 @@ public final class Inspector {
         timer = rounds.loop.schedule(TimeUnit.SECONDS.toNanos(1), () -> {
             start();
             load.onSecond();
+            load.traffic().onSecond(rounds.nowMillis());
             if (++seconds % History.STEP_SECONDS == 0) {
                 rounds.askAll(
                         ReportRequest.newBuilder().setLoadSeconds(History.STEP_SECONDS),
@@ -153,8 +157,9 @@ public final class Inspector {
             Page page,
             Visibility sees,
             Consumer<Result<ListTopicSummariesResponse>> answer) {
+        Predicate<String> named = Page.names(request.getPrefix(), request.getContains());
         list(
-                name -> name.startsWith(request.getPrefix()) && (request.getInternal() || !Tally.isInternal(name)),
+                name -> named.test(name) && (request.getInternal() || !Tally.isInternal(name)),
                 sees,
                 (all, names) -> all.topics(names, page),
                 (response, coverage) -> response.setCoverage(coverage).build(),
@@ -167,13 +172,14 @@ public final class Inspector {
             Visibility sees,
             Consumer<Result<ListPartitionSummariesResponse>> answer) {
         String topic = request.getTopic();
+        Predicate<String> named = Page.names(request.getPrefix(), request.getContains());
         Result<?> known = topic.isEmpty()
                 ? new Result.Ok<>(true)
                 : rounds.registry().flatMap(registry -> registry.findTopic(topic));
         known.orRefuse(
                 answer,
                 exists -> list(
-                        name -> name.startsWith(request.getPrefix()) && (topic.isEmpty() || name.equals(topic)),
+                        name -> named.test(name) && (topic.isEmpty() || name.equals(topic)),
                         sees,
                         (all, names) -> all.partitions(names, request.getNodeId(), page),
                         (response, coverage) -> {
@@ -243,9 +249,34 @@ public final class Inspector {
 
     /** @param request with its limit set */
     public void history(GetHistoryRequest request, Consumer<Result<GetHistoryResponse>> answer) {
+        if (!request.getTopic().isEmpty()) {
+            rounds.registry()
+                    .flatMap(registry -> registry.findTopic(request.getTopic()))
+                    .orRefuse(answer, topic -> historyOf(topic, request, answer));
+            return;
+        }
         List<Map<Integer, HistoryPoint>> steps = history.steps();
         long now = rounds.nowMillis();
         rounds.work(() -> History.select(steps, request).setNowMs(now).build(), answer);
+    }
+
+    /** Asks all nodes, since a partition may have moved. */
+    private void historyOf(TopicState topic, GetHistoryRequest request, Consumer<Result<GetHistoryResponse>> answer) {
+        ReportRequest.Builder question = ReportRequest.newBuilder();
+        Set<Integer> holders = new TreeSet<>();
+        topic.partitions().forEach(partition -> {
+            question.addTrafficGroupIds(partition.groupId());
+            partition.replicas().forEach(node -> holders.add(node.value()));
+        });
+        rounds.askAll(question, round -> {
+            Coverage coverage = coverage(round);
+            rounds.work(
+                    () -> History.ofTopic(round.reports(), holders, request)
+                            .setNowMs(coverage.getNowMs())
+                            .setCoverage(coverage)
+                            .build(),
+                    answer);
+        });
     }
 
     private Coverage coverage(Round round) {

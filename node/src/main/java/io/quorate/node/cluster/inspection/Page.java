@@ -6,9 +6,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -46,6 +48,13 @@ public record Page(ListOrder order, int limit, Optional<Key> after) {
         } catch (IllegalArgumentException notBase64) {
             return Optional.empty();
         }
+    }
+
+    /** The names that a list's request asks for. Only the prefix minds the case. */
+    public static Predicate<String> names(String prefix, String contains) {
+        String part = contains.toLowerCase(Locale.ROOT);
+        return name -> name.startsWith(prefix)
+                && (part.isEmpty() || name.toLowerCase(Locale.ROOT).contains(part));
     }
 
     <T> Rows<T> of(List<T> all, Function<T, Key> keyOf) {

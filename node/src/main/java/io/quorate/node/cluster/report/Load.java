@@ -41,6 +41,8 @@ public final class Load implements ReplicaObserver {
     /** One for each of the last seconds, the newest first. */
     private final ArrayDeque<Reading> readings = new ArrayDeque<>();
 
+    private final Traffic traffic = new Traffic();
+
     private Appended earlier;
     private Appended current;
     private List<GroupGauge> groups = List.of();
@@ -104,6 +106,10 @@ public final class Load implements ReplicaObserver {
         return counts == null ? 0 : counts[place];
     }
 
+    public Traffic traffic() {
+        return traffic;
+    }
+
     /** The consumer groups of this node, as they were last measured. */
     List<GroupGauge> groups() {
         return groups;
@@ -118,12 +124,14 @@ public final class Load implements ReplicaObserver {
             long[] ofGroup = current.byGroup().computeIfAbsent(groupId, id -> new long[2]);
             ofGroup[RECORDS] += records;
             ofGroup[BYTES] += sizeBytes;
+            traffic.onAppended(groupId, records, sizeBytes);
         }
     }
 
     @Override
     public void onReadAnswered(long groupId, int batches, long sizeBytes) {
         counts[READ_BYTES] += sizeBytes;
+        traffic.onRead(groupId, sizeBytes);
     }
 
     @Override

@@ -30,7 +30,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -146,6 +148,9 @@ public final class Reporter {
             if (request.getLoadSeconds() != 0) {
                 steps.add(next -> addLoad(request.getLoadSeconds(), report, next));
             }
+            if (request.getTrafficGroupIdsCount() > 0) {
+                steps.add(next -> addTraffic(new TreeSet<>(request.getTrafficGroupIdsList()), report, next));
+            }
             if (request.getSizes()) {
                 steps.add(next -> addSizes(request, report, next));
             }
@@ -188,6 +193,16 @@ public final class Reporter {
                 report.setLoad(load.during(seconds).setLeaders(roles.leaders()).setStoredBytes(logs.bytes()));
                 next.run();
             }));
+        }
+
+        private void addTraffic(Set<Long> groupIds, NodeReport.Builder report, Runnable next) {
+            Slices.each(
+                    loop,
+                    load.traffic().steps().iterator(),
+                    // An entry costs far less than the usual item of a slice.
+                    step -> 1 + step.groupIds().length / 32,
+                    step -> report.addTraffic(step.sumOf(groupIds)),
+                    next);
         }
 
         private void addSizes(ReportRequest request, NodeReport.Builder report, Runnable next) {

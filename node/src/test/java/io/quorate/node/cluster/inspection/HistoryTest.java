@@ -12,6 +12,7 @@ import io.quorate.v1.GetHistoryResponse;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +55,35 @@ class HistoryTest {
                 List.of(all.getPointsCount(), all.getPoints(0).getTimeMs()));
         assertEquals(20.0, all.getPoints(0).getFigures().getAppendRecordsPerSecond());
         assertEquals(10, select(2, History.MAX_POINTS).getPointsCount());
+    }
+
+    /** A node that has appended at this rate at each of the times. */
+    private static NodeReport traffic(double recordsPerSecond, long... timesMillis) {
+        NodeReport.Builder report = NodeReport.newBuilder();
+        for (long time : timesMillis) {
+            report.addTrafficBuilder().setTimeMs(time).getFiguresBuilder().setAppendRecordsPerSecond(recordsPerSecond);
+        }
+        return report.build();
+    }
+
+    @Test
+    @DisplayName("of a topic adds up all nodes, at the times that each answering node with a replica covers")
+    void ofTopic() {
+        NodeReport steady = traffic(1, 10_000, 20_000, 30_000);
+        NodeReport restarted = traffic(10, 20_000, 30_000);
+        NodeReport withoutReplica = traffic(100, 30_000);
+
+        GetHistoryResponse.Builder sums = History.ofTopic(
+                Map.of(1, steady, 2, restarted, 4, withoutReplica),
+                Set.of(1, 2, 3),
+                GetHistoryRequest.newBuilder().setMaxPoints(10).build());
+
+        assertEquals(
+                List.of("20000: 11.0", "30000: 111.0"),
+                sums.getPointsList().stream()
+                        .map(point ->
+                                point.getTimeMs() + ": " + point.getFigures().getAppendRecordsPerSecond())
+                        .toList());
     }
 
     @Test

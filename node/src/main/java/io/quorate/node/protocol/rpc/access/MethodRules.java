@@ -221,7 +221,11 @@ final class MethodRules {
                 rule(InspectionServiceGrpc.getGetProcessReportMethod(), Actions.GET_PROCESS_REPORT),
                 rule(InspectionServiceGrpc.getListClusterEventsMethod(), Actions.LIST_CLUSTER_EVENTS),
                 rule(InspectionServiceGrpc.getWatchClusterMethod(), Actions.WATCH_CLUSTER),
-                rule(InspectionServiceGrpc.getGetHistoryMethod(), Actions.GET_HISTORY));
+                rule(
+                        InspectionServiceGrpc.getGetHistoryMethod(),
+                        request -> request.getTopic().isEmpty()
+                                ? Actions.GET_HISTORY
+                                : Actions.inspectTopic("GetHistory", request.getTopic())));
     }
 
     /** The service refuses a request that names both. */

@@ -177,7 +177,7 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
             String prefix = InspectionRequests.name("prefix", request.getPrefix());
             Page page = InspectionRequests.page(
                     request.getSort(), request.getLimit(), request.getCursor(), LIST_ORDER_NAME, LIST_ORDER_LAG);
-            return answer -> inspector.groups().list(prefix, page, sees, answer);
+            return answer -> inspector.groups().list(prefix, request.getContains(), page, sees, answer);
         });
     }
 
@@ -231,7 +231,7 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
 
     @Override
     public void getHistory(GetHistoryRequest request, StreamObserver<GetHistoryResponse> client) {
-        serve(client, sees -> {
+        serveKnown(request.getTopic(), 0, client, sees -> {
             GetHistoryRequest checked = InspectionRequests.checked(request);
             return answer -> inspector.history(checked, answer);
         });

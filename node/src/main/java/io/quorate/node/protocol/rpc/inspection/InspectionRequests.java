@@ -108,7 +108,11 @@ final class InspectionRequests {
     }
 
     static GetHistoryRequest checked(GetHistoryRequest request) throws InvalidRequestException {
+        if (!request.getTopic().isEmpty() && request.getNodeId() != 0) {
+            throw new InvalidRequestException("node_id", "name either a topic or a node");
+        }
         return GetHistoryRequest.newBuilder()
+                .setTopic(name("topic", request.getTopic()))
                 .setNodeId(Requests.count("node_id", request.getNodeId()))
                 .setSinceMs(Requests.number("since_ms", request.getSinceMs()))
                 .setMaxPoints(limit("max_points", request.getMaxPoints(), DEFAULT_POINTS, History.MAX_POINTS))
