@@ -113,6 +113,7 @@
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
+    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
     <prometheus.version>1.9.0</prometheus.version>
     <!-- The module kafka uses classes that Kafka calls internal, so any other version may need changes there. -->
     <kafka.version>4.4.0</kafka.version>
@@ -233,6 +234,11 @@
         <groupId>org.snakeyaml</groupId>
         <artifactId>snakeyaml-engine</artifactId>
         <version>${snakeyaml-engine.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus-jose-jwt.version}</version>
       </dependency>
       <dependency>
         <groupId>io.prometheus</groupId>

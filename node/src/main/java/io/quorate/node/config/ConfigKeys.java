@@ -410,6 +410,12 @@ public final class ConfigKeys {
             AuthConfig.DEFAULT.commonNames(),
             "A certificate with the subject `CN=shop,O=Acme` logs in as `shop`, instead of `dn:CN=shop,O=Acme`. So"
                     + " any holder of `CN=admin` is `admin`. Set it on all nodes.");
+    static final ConfigKey<List<AuthConfig.IssuerOrigin>> ISSUER_ORIGINS = derived(
+            "auth.issuer_origins",
+            AuthConfig.ORIGINS,
+            "The only servers that this node calls for an issuer's keys and logins. `ca_file` replaces Java's"
+                    + " authorities. `token_file` has a bearer token for discovery and keys, which Kubernetes needs."
+                    + " Set it on all nodes. Default: none.");
     static final ConfigKey<TrustedProxies> TRUSTED_PROXIES = derived(
             "auth.trusted_proxies",
             AuthConfig.PROXIES,
@@ -495,6 +501,7 @@ public final class ConfigKeys {
             ADMIN_FILE,
             MAX_TOKEN_LIFETIME,
             COMMON_NAMES,
+            ISSUER_ORIGINS,
             TRUSTED_PROXIES,
             FAULT_INJECTION);
 

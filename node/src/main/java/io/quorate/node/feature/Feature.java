@@ -137,6 +137,8 @@ public enum Feature {
     /** A user may be an auditor. */
     AUDITORS(3),
 
+    /** The registry has issuers of OpenID Connect with their keys. Forwarded calls have roles. */
+    ISSUERS(3),
     /** A topic may be compacted. Its replicas then have a base below their log, and its offsets have holes. */
     COMPACTION(3),
     /**

@@ -32,7 +32,9 @@ import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.seam.FileRoom;
+import io.quorate.node.seam.IssuerCalls;
 import io.quorate.node.server.archive.NodeArchive;
+import io.quorate.node.server.issuers.HttpsIssuerCalls;
 import io.quorate.node.server.metrics.NodeMetrics;
 import io.quorate.node.server.surroundings.MachineWatch;
 import io.quorate.raft.Prng;
@@ -87,6 +89,7 @@ public final class QuorateServer implements AutoCloseable {
     private final CallGate clientGate = new CallGate(this::fail);
     private final CallGate peerGate = new CallGate(this::fail);
     private final Door door;
+    private final IssuerCalls issuerCalls;
     private final AccessGuard access;
     private final LogGrpcService log;
     private final GroupGrpcService groups;
@@ -142,6 +145,8 @@ public final class QuorateServer implements AutoCloseable {
                 tls,
                 prng.split(),
                 () -> metrics.ifPresent(NodeMetrics::onDamagedFrame));
+        this.issuerCalls =
+                new HttpsIssuerCalls(options.auth().issuerOrigins(), "quorate-" + settings.nodeId() + "-issuer");
         this.door = new Door(
                 settings.clusterId(),
                 this::api,
@@ -375,7 +380,9 @@ public final class QuorateServer implements AutoCloseable {
                         tracing.map(traces -> traces.beside(observer)).orElse(observer),
                         this::fail,
                         PartitionLog::new)),
-                new SecuritySetup(firstAdministrator, entrances::view).withSecret(random::nextBytes));
+                new SecuritySetup(firstAdministrator, entrances::view)
+                        .withSecret(random::nextBytes)
+                        .withIssuers(issuerCalls));
         entrances.start(runtime.warnings());
         inspection.attachTo(runtime);
         archive.map(NodeArchive::setup).ifPresent(runtime::archiveInto);

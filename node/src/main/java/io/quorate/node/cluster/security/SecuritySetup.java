@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.security;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.seam.IssuerCalls;
 import io.quorate.raft.log.Payload;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -16,7 +17,8 @@ import java.util.function.Supplier;
 public record SecuritySetup(
         Optional<FirstAdministrator> firstAdministrator,
         Supplier<ClusterView.PortsView> ports,
-        Optional<Payload> secret) {
+        Optional<Payload> secret,
+        IssuerCalls issuers) {
     public static final int SECRET_BYTES = 32;
 
     public static final SecuritySetup NONE =
@@ -24,13 +26,17 @@ public record SecuritySetup(
 
     /** For a node that proposes no secret. */
     public SecuritySetup(Optional<FirstAdministrator> firstAdministrator, Supplier<ClusterView.PortsView> ports) {
-        this(firstAdministrator, ports, Optional.empty());
+        this(firstAdministrator, ports, Optional.empty(), IssuerCalls.NONE);
     }
 
     /** @param random fills an array with bytes that nobody can guess */
     public SecuritySetup withSecret(Consumer<byte[]> random) {
         byte[] bytes = new byte[SECRET_BYTES];
         random.accept(bytes);
-        return new SecuritySetup(firstAdministrator, ports, Optional.of(Payload.wrap(bytes)));
+        return new SecuritySetup(firstAdministrator, ports, Optional.of(Payload.wrap(bytes)), issuers);
+    }
+
+    public SecuritySetup withIssuers(IssuerCalls calls) {
+        return new SecuritySetup(firstAdministrator, ports, secret, calls);
     }
 }

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.server.issuers;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Throwables;
+import io.quorate.node.api.Result;
+import io.quorate.node.config.AuthConfig.IssuerOrigin;
+import io.quorate.node.seam.IssuerCalls;
+import io.quorate.wire.tls.TlsFileException;
+import io.quorate.wire.tls.Trust;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.BufferOverflowException;
+import java.nio.channels.UnresolvedAddressException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+
+/** Calls issuers over HTTPS. Each call has a thread, and reads the files of its origin again, because they are renewed. */
+public final class HttpsIssuerCalls implements IssuerCalls {
+
+    private static final int TIMEOUT_SECONDS = 5;
+    private static final int MAX_CALLS = 32;
+    private static final int MAX_TOKEN_BYTES = 16 << 10;
+
+    /** @param authorities empty for those of the JDK */
+    private record Client(List<X509Certificate> authorities, HttpClient http) {}
+
+    private final List<IssuerOrigin> origins;
+    private final String threadName;
+    private final Map<IssuerOrigin, Client> clients = new ConcurrentHashMap<>();
+
+    // Strangers cause posts, and must not hold up the keys.
+    private final Semaphore gets = new Semaphore(MAX_CALLS);
+    private final Semaphore posts = new Semaphore(MAX_CALLS);
+
+    public HttpsIssuerCalls(List<IssuerOrigin> origins, String threadName) {
+        this.origins = origins;
+        this.threadName = threadName;
+    }
+
+    @Override
+    public void send(String url, Map<String, String> form, Consumer<Result<Response>> answer) {
+        Optional<String> wanted = IssuerOrigin.of(url);
+        Optional<IssuerOrigin> origin = origins.stream()
+                .filter(allowed -> wanted.equals(Optional.of(allowed.origin())))
+                .findFirst();
+        Semaphore room = form.isEmpty() ? gets : posts;
+        if (origin.isEmpty()) {
+            answer.accept(IssuerCalls.failed(wanted.map(absent ->
+                            absent + " is not in auth.issuer_origins; add it to the configuration of every node")
+                    .orElse("a node calls only HTTPS URLs")));
+        } else if (!room.tryAcquire()) {
+            answer.accept(IssuerCalls.failed(MAX_CALLS + " calls to issuers are open, which is the limit; try again"));
+        } else {
+            Runnable call = () -> {
+                Result<Response> result = call(origin.get(), url, form);
+                room.release();
+                answer.accept(result);
+            };
+            Thread thread = new Thread(call, threadName);
+            thread.setDaemon(true);
+            thread.start();
+        }
+    }
+
+    private Result<Response> call(IssuerOrigin origin, String url, Map<String, String> form) {
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        CompletableFuture<HttpResponse<Void>> response = new CompletableFuture<>();
+        try {
+            response = clientOf(origin)
+                    .sendAsync(
+                            request(origin, url, form),
+                            HttpResponse.BodyHandlers.ofByteArrayConsumer(
+                                    part -> part.ifPresent(bytes -> append(body, bytes))));
+            int status = response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS).statusCode();
+            return new Result.Ok<>(new Response(status, body.toString(UTF_8)));
+        } catch (TimeoutException | InterruptedException late) {
+            return IssuerCalls.failed(url + " has not answered within " + TIMEOUT_SECONDS + " s");
+        } catch (ExecutionException failure) {
+            return IssuerCalls.failed(url + " " + explain(failure));
+        } catch (IOException | GeneralSecurityException | TlsFileException unusable) {
+            return IssuerCalls.failed(
+                    "a file of " + origin.origin() + " in auth.issuer_origins is unusable: " + unusable);
+        } finally {
+            response.cancel(true);
+        }
+    }
+
+    private static void append(ByteArrayOutputStream body, byte[] bytes) {
+        if (body.size() + bytes.length > MAX_BODY_BYTES) {
+            throw new BufferOverflowException();
+        }
+        body.writeBytes(bytes);
+    }
+
+    /** The messages of the JDK may quote the answer, so only the type counts. */
+    private static String explain(ExecutionException failure) {
+        for (Throwable cause : Throwables.getCausalChain(failure)) {
+            if (cause instanceof BufferOverflowException) {
+                return "has sent more than " + (MAX_BODY_BYTES >> 10) + " KiB";
+            } else if (cause instanceof UnresolvedAddressException) {
+                return "has a host name that DNS does not know";
+            } else if (cause instanceof CertificateException) {
+                return "has a certificate that is expired, is for another host, or has an unknown authority;"
+                        + " ca_file in auth.issuer_origins names the authority";
+            }
+        }
+        return "cannot be reached ("
+                + Throwables.getRootCause(failure).getClass().getSimpleName() + ")";
+    }
+
+    /** It sends no {@code Accept}, because Kubernetes refuses to send its keys as application/json. */
+    private static HttpRequest request(IssuerOrigin origin, String url, Map<String, String> form) throws IOException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url));
+        if (!form.isEmpty()) {
+            request.header("Content-Type", "application/x-www-form-urlencoded")
+                    .POST(HttpRequest.BodyPublishers.ofString(form.entrySet().stream()
+                            .map(field -> field.getKey() + "=" + URLEncoder.encode(field.getValue(), UTF_8))
+                            .collect(Collectors.joining("&"))));
+        } else if (origin.tokenFile().isPresent()) {
+            request.header(
+                    "Authorization", "Bearer " + tokenIn(origin.tokenFile().get()));
+        }
+        return request.build();
+    }
+
+    private static String tokenIn(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            String token = new String(in.readNBytes(MAX_TOKEN_BYTES), UTF_8).strip();
+            if (!token.matches("\\p{Graph}+")) {
+                throw new IOException(file + " must have one line with a token");
+            }
+            return token;
+        }
+    }
+
+    private HttpClient clientOf(IssuerOrigin origin) throws GeneralSecurityException {
+        List<X509Certificate> authorities = origin.caFile()
+                .map(file -> Trust.authoritiesIn(file, Optional.empty()))
+                .orElse(List.of());
+        Client client = clients.get(origin);
+        if (client == null || !client.authorities().equals(authorities)) {
+            SSLContext tls = SSLContext.getInstance("TLS");
+            tls.init(null, authorities.isEmpty() ? null : new TrustManager[] {Trust.of(authorities)}, null);
+            client = new Client(
+                    authorities,
+                    HttpClient.newBuilder()
+                            .version(HttpClient.Version.HTTP_1_1)
+                            .connectTimeout(Duration.ofSeconds(2 * TIMEOUT_SECONDS))
+                            .sslContext(tls)
+                            .build());
+            clients.put(origin, client);
+        }
+        return client.http();
+    }
+}
