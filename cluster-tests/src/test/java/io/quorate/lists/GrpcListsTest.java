@@ -23,6 +23,7 @@ import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.SearchServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
@@ -107,6 +108,17 @@ class GrpcListsTest {
                 "RestoreTopic settings",
                 100,
                 "topic: 'orders' new_name: 'copy' settings { key: 'retention.ms' value: '1000' }");
+        row("CreateNamespace administrators", 16, "prefix: 'a.'");
+        row(
+                "CreateNamespace defaults.settings",
+                100,
+                "prefix: 'a.' defaults { settings { key: 'retention.ms' value: '1000' } }");
+        row("AlterNamespace add_administrators", 16, "prefix: 'a.'");
+        row("AlterNamespace remove_administrators", 16, "prefix: 'a.'");
+        row(
+                "AlterNamespace defaults.settings",
+                100,
+                "prefix: 'a.' defaults { settings { key: 'retention.ms' value: '1000' } }");
         row("ChangeCluster move_partition.node_ids", 9, "move_partition { topic: 'orders' node_ids: 1 }");
         row("ChangeCluster alter_settings.settings", 100, "alter_settings { dry_run: true }");
         row(
@@ -154,6 +166,7 @@ class GrpcListsTest {
                         GroupServiceGrpc.getServiceDescriptor(),
                         TransactionServiceGrpc.getServiceDescriptor(),
                         TopicServiceGrpc.getServiceDescriptor(),
+                        NamespaceServiceGrpc.getServiceDescriptor(),
                         ClusterServiceGrpc.getServiceDescriptor(),
                         SecurityServiceGrpc.getServiceDescriptor(),
                         InspectionServiceGrpc.getServiceDescriptor())

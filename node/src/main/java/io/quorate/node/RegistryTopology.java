@@ -148,6 +148,11 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
     }
 
     @Override
+    public ClusterSettings settingsFor(String topic) {
+        return metadata.registry().access().namespaces().defaultsFor(topic).over(settings());
+    }
+
+    @Override
     public OptionalLong logBytes(long groupId) {
         return description.logBytes(groupId);
     }

@@ -59,7 +59,7 @@ final class AutoCreation {
                                     lookup.request().caller(),
                                     TopicServiceGrpc.getCreateTopicMethod(),
                                     CreateTopics.withDefaults(
-                                                    topic, lookup.topology().settings())
+                                                    topic, lookup.topology().settingsFor(topic))
                                             .build(),
                                     leftMillis,
                                     result -> {

@@ -47,7 +47,7 @@ final class CreateTopics {
         this.ids = new TopicIds(host);
     }
 
-    /** Returns the request for a topic with the cluster's numbers of partitions and replicas. */
+    /** Returns the request for a topic with the default numbers of partitions and replicas. */
     static CreateTopicRequest.Builder withDefaults(String topic, ClusterSettings cluster) {
         return CreateTopicRequest.newBuilder()
                 .setTopic(topic)
@@ -87,7 +87,7 @@ final class CreateTopics {
         Map<String, String> configs = new LinkedHashMap<>();
         asked.configs().forEach(config -> configs.put(config.name(), config.value()));
         Result<TopicSettings.Change> parsed = TopicConfigs.toChange(configs);
-        ClusterSettings cluster = changes.lookup.topology().settings();
+        ClusterSettings cluster = changes.lookup.topology().settingsFor(asked.name());
         TopicSettings.Change settings = parsed instanceof Result.Ok<TopicSettings.Change> valid
                 ? TopicConfigs.completed(changes.lookup.topology(), TopicSettings.DEFAULT, valid.value())
                 : TopicSettings.Change.NONE;

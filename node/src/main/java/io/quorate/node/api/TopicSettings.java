@@ -36,7 +36,8 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
     /** The stored form of an empty list, because an empty text restores the default. */
     public static final String NO_ITEMS = "none";
 
-    static final List<TopicSetting<Long>> RETENTION = List.of(TopicSetting.RETENTION_MS, TopicSetting.RETENTION_BYTES);
+    public static final List<TopicSetting<Long>> RETENTION =
+            List.of(TopicSetting.RETENTION_MS, TopicSetting.RETENTION_BYTES);
 
     private static final long AS_RETENTION = -2;
 

@@ -78,6 +78,9 @@ public interface Topology {
 
     ClusterSettings settings();
 
+    /** Returns the settings of the cluster, with the defaults of the namespace that covers this topic. */
+    ClusterSettings settingsFor(String topic);
+
     /** Returns the size of the log that this node has of a partition; empty if it has none, or cannot use it now. */
     OptionalLong logBytes(long groupId);
 

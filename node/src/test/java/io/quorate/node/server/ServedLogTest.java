@@ -239,6 +239,7 @@ class ServedLogTest {
                         "quorate.v1.GroupService",
                         "quorate.v1.InspectionService",
                         "quorate.v1.LogService",
+                        "quorate.v1.NamespaceService",
                         "quorate.v1.SearchService",
                         "quorate.v1.SecurityService",
                         "quorate.v1.TopicService",

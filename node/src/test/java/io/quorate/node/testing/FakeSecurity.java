@@ -4,6 +4,7 @@ package io.quorate.node.testing;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.namespace.Holdings;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.AuditEvent;
@@ -17,6 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Assertions;
@@ -109,6 +112,11 @@ public final class FakeSecurity implements Security {
     public void change(AccessChange change, Consumer<Result<Integer>> answer) {
         apply(change);
         answer.accept(new Result.Ok<>(1));
+    }
+
+    @Override
+    public SortedMap<String, Holdings> holdings() {
+        return new TreeMap<>();
     }
 
     @Override

@@ -323,6 +323,7 @@ public final class MetadataService implements ReplicaListener {
     public void changeAccess(AccessChange change, Consumer<Outcome> answer) {
         whyNotLeading()
                 .or(() -> accessConditions.whyNotNow(change))
+                .or(() -> change.namespaceEdit().flatMap(topics::whyNotDefaults))
                 .ifPresentOrElse(
                         why -> answer.accept(new Outcome.Refused(why)),
                         () -> propose(new Change.Access(change), answer));

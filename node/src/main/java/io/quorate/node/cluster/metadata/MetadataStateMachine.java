@@ -11,6 +11,7 @@ import io.quorate.node.api.SettingType;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.maintenance.Maintenance;
+import io.quorate.node.cluster.metadata.NamespaceShares.Size;
 import io.quorate.node.cluster.metadata.NodeRecord.State;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
@@ -100,6 +101,10 @@ public final class MetadataStateMachine implements StateMachine {
     /** Returns the settings of the cluster that were set, by name. */
     public Map<String, String> settings() {
         return Collections.unmodifiableMap(settings);
+    }
+
+    public NamespaceShares shares() {
+        return new NamespaceShares(this);
     }
 
     public Maintenance maintenance() {
@@ -557,6 +562,9 @@ public final class MetadataStateMachine implements StateMachine {
                         create.topic(), create.placements().size())
                 .or(() -> tooFewNodes(create.replicationFactor()))
                 .or(() -> tooLong(TopicSettings.DEFAULT, create.settings()))
+                .or(() -> shares().whyNotCreated(
+                                create.topic(),
+                                new Size(create.placements().size(), create.replicationFactor(), create.settings())))
                 .or(() -> EnoughNodes.toHold(create.placements(), loads()));
         if (refusal.isPresent()) {
             return new Outcome.Refused(refusal.get());
@@ -581,6 +589,8 @@ public final class MetadataStateMachine implements StateMachine {
                 .subList(
                         Math.min(alreadyAdded, alter.added().size()),
                         alter.added().size());
+        int copies = alter.replicationFactor() != 0 ? alter.replicationFactor() : topic.replicationFactor();
+        TopicSettings after = alter.settings().applyTo(topic.settings());
         Optional<Refusal> refusal = checkGroupId(topic, alter.groupId())
                 .or(() -> added.isEmpty()
                         ? Optional.empty()
@@ -588,7 +598,9 @@ public final class MetadataStateMachine implements StateMachine {
                                 .map(why -> Refusal.of(Reason.CHANGE_REFUSED, why.message())))
                 .or(() -> tooManyPartitions(count, added.size()))
                 .or(() -> tooFewNodes(alter.replicationFactor()))
-                .or(() -> tooLong(topic.settings(), alter.settings().applyTo(topic.settings())))
+                .or(() -> tooLong(topic.settings(), after))
+                .or(() -> shares().whyNot(
+                                topic.name(), Size.of(topic), new Size((long) count + added.size(), copies, after)))
                 .or(() -> EnoughNodes.toHold(added, loads()))
                 .or(() -> alter.replicationFactor() > topic.replicationFactor()
                         ? tooFewToShare(
@@ -601,12 +613,12 @@ public final class MetadataStateMachine implements StateMachine {
         }
         List<TopicState.PartitionState> all = new ArrayList<>(topic.partitions());
         all.addAll(withGroups(added));
-        int copies = alter.replicationFactor() != 0 ? alter.replicationFactor() : topic.replicationFactor();
+
         List<Integer> counts = new ArrayList<>(topic.earlierPartitionCounts());
         if (!added.isEmpty() && featureLevel.isOn(Feature.PARTITION_COUNTS)) {
             counts.add(count);
         }
-        return put(new TopicState(topic.name(), copies, alter.settings().applyTo(topic.settings()), all, counts));
+        return put(new TopicState(topic.name(), copies, after, all, counts));
     }
 
     private Outcome delete(Change.DeleteTopic delete) {
@@ -685,7 +697,7 @@ public final class MetadataStateMachine implements StateMachine {
                 : Optional.empty();
     }
 
-    private static long longChars(TopicSettings settings) {
+    static long longChars(TopicSettings settings) {
         return settings.given().values().stream()
                 .mapToLong(String::length)
                 .filter(chars -> chars > SettingType.MAX_CHARS)

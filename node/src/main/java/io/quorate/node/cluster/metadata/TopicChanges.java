@@ -10,6 +10,9 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.SettingType;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.metadata.NamespaceShares.Size;
+import io.quorate.node.cluster.namespace.Namespace;
+import io.quorate.node.cluster.namespace.TopicDefaults;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskSpace;
@@ -72,12 +75,15 @@ public final class TopicChanges {
     /** See {@link io.quorate.node.api.NodeApi#createTopic}. */
     public void createTopic(
             String topic,
-            int partitions,
-            int replicationFactor,
+            int askedPartitions,
+            int askedReplicas,
             List<List<Integer>> assignments,
             TopicSettings.Change asked,
             Consumer<Outcome> answer) {
-        TopicSettings settings = settingsOfNew(asked, replicationFactor);
+        TopicDefaults defaults = defaultsFor(topic);
+        int partitions = defaults.partitionsFor(askedPartitions);
+        int replicationFactor = defaults.replicationFactorFor(askedReplicas);
+        TopicSettings settings = settingsOfNew(defaults, asked, replicationFactor);
         planTopic(topic, partitions, replicationFactor, assignments, settings, whyNotLeading)
                 .ifOkOrElse(
                         copies ->
@@ -85,10 +91,24 @@ public final class TopicChanges {
                         why -> answer.accept(new Outcome.Refused(why)));
     }
 
-    private TopicSettings settingsOfNew(TopicSettings.Change asked, int replicationFactor) {
-        return cluster.get()
-                .ofNewTopic(
-                        withListed(completed(asked, TopicSettings.DEFAULT), replicationFactor, TopicSettings.DEFAULT));
+    private TopicDefaults defaultsFor(String topic) {
+        return registry.access().namespaces().defaultsFor(topic);
+    }
+
+    private TopicSettings settingsOfNew(TopicDefaults defaults, TopicSettings.Change asked, int replicationFactor) {
+        TopicSettings.Change all = completed(defaults.forCreation(asked), TopicSettings.DEFAULT);
+        return defaults.over(cluster.get()).ofNewTopic(withListed(all, replicationFactor, TopicSettings.DEFAULT));
+    }
+
+    /** Refuses defaults of a namespace with which no topic could be created. */
+    Optional<Refusal> whyNotDefaults(Namespace.Edit edit) {
+        int replicas = edit.replicationFactor().orElse(0);
+        return checkMaxBatchBytes(edit.settings())
+                .or(() -> reconciler.whyNoSuchZone(edit.settings()))
+                .or(() -> whyNotTiered(edit.settings(), TopicSettings.DEFAULT))
+                .or(() -> replicas == 0
+                        ? Optional.empty()
+                        : EnoughNodes.forRequest(replicas, reconciler.holders().size()));
     }
 
     /** Remembers an even number of replicas, and forgets it at an odd one. */
@@ -146,7 +166,10 @@ public final class TopicChanges {
             int replicationFactor,
             List<List<Integer>> assignments,
             TopicSettings.Change asked) {
-        return check(topic, partitions, replicationFactor, assignments, settingsOfNew(asked, replicationFactor));
+        TopicDefaults defaults = defaultsFor(topic);
+        int copies = defaults.replicationFactorFor(replicationFactor);
+        return check(
+                topic, defaults.partitionsFor(partitions), copies, assignments, settingsOfNew(defaults, asked, copies));
     }
 
     /** Checks a {@link #beginRestore}. Such a topic has records, so it inherits nothing. */
@@ -186,6 +209,8 @@ public final class TopicChanges {
                 .or(() -> whyNotAssigned(assignments, count, asked))
                 .or(() -> EnoughNodes.forRequest(asked, nodes))
                 .or(() -> whyNoPlace(topic, count, settings))
+                .or(() -> registry.shares()
+                        .whyNotCreated(topic, new Size(count, MetadataLimits.replicasFor(asked), settings)))
                 .or(() -> whyNotTiered(settings.asChange(), TopicSettings.DEFAULT));
         return refusal.isPresent()
                 ? new Result.Refused<>(refusal.get())
@@ -303,8 +328,10 @@ public final class TopicChanges {
             answer.accept(new Outcome.Refused(PartitionRefusals.unknownTopic(topic)));
             return;
         }
-        TopicSettings.Change settings =
-                withListed(asked, replicationFactor, existing.get().settings());
+        TopicSettings.Change settings = withListed(
+                defaultsFor(topic).forReset(asked),
+                replicationFactor,
+                existing.get().settings());
         Optional<Refusal> refusal = whyNotAltered(existing.get(), settings, partitions, replicationFactor, assignments);
         if (refusal.isPresent()) {
             answer.accept(new Outcome.Refused(refusal.get()));
@@ -371,6 +398,14 @@ public final class TopicChanges {
                 .or(() -> features.whyNotKnown(settings))
                 .or(() -> reconciler.whyNoSuchZone(settings))
                 .or(() -> whyNotTiered(settings, topic.settings()))
+                .or(() -> registry.shares()
+                        .whyNot(
+                                topic.name(),
+                                Size.of(topic),
+                                new Size(
+                                        (long) before + added,
+                                        replicationFactor == 0 ? copies : MetadataLimits.replicasFor(copies),
+                                        settings.applyTo(topic.settings()))))
                 .or(() -> replicationFactor == 0
                         ? Optional.empty()
                         : features.whyNotOn(Feature.REPLICA_COUNT, "changes of the number of replicas"))

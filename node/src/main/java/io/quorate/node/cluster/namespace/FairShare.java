@@ -8,7 +8,7 @@ import io.quorate.node.api.Refusal;
  * quarter, two leave a sixteenth, and no list of the other holders is needed.
  */
 public final class FairShare {
-    private static final int HELD_PER_FREE = 3;
+    public static final int HELD_PER_FREE = 3;
 
     private FairShare() {}
 

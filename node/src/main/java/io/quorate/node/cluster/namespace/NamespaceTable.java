@@ -11,6 +11,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 
 /**
  * The namespaces, by prefix. It is a part of the registry, and only the registry changes it. The changes return how many
@@ -41,6 +42,10 @@ public final class NamespaceTable {
         return of(name).map(Namespace::prefix).orElse("");
     }
 
+    public String prefixOfUser(String name) {
+        return ofUser(name).map(Namespace::prefix).orElse("");
+    }
+
     /** Returns the namespace with exactly this prefix, or the refusal for an unknown one. */
     public Result<Namespace> find(String prefix) {
         Namespace row = byPrefix.get(prefix);
@@ -55,6 +60,40 @@ public final class NamespaceTable {
     /** Returns a read-only view, sorted by prefix. */
     public Collection<Namespace> all() {
         return Collections.unmodifiableCollection(byPrefix.values());
+    }
+
+    public TopicDefaults defaultsFor(String topic) {
+        return of(topic).map(Namespace::defaults).orElse(TopicDefaults.NONE);
+    }
+
+    /**
+     * Refuses a change that adds to an amount, and would exceed the namespace's limit.
+     *
+     * @param prefix empty for the names outside all namespaces
+     * @param held counts the amount after the change, and runs only if there is a limit
+     */
+    public Optional<Refusal> whyOverLimit(String prefix, Limit limit, LongSupplier held) {
+        Namespace row = byPrefix.get(prefix);
+        long most = row == null ? 0 : row.limit(limit);
+        long wanted = most == 0 ? 0 : held.getAsLong();
+        return wanted > most ? Optional.of(limit.refusal(prefix, wanted, most)) : Optional.empty();
+    }
+
+    /**
+     * Refuses a change that adds to a table, and would exceed the {@link FairShare}. Without namespaces there are no shares.
+     *
+     * @param held counts the share after the change, and runs only if the table is filled enough
+     * @param used in the whole table, after the change
+     */
+    public Optional<Refusal> whyUnfair(
+            String prefix, LongSupplier held, long used, String things, String table, long size) {
+        if (byPrefix.isEmpty() || FairShare.allows(used, size - used)) {
+            return Optional.empty();
+        }
+        long wanted = held.getAsLong();
+        return FairShare.allows(wanted, size - used)
+                ? Optional.empty()
+                : Optional.of(FairShare.refusal(prefix, wanted, things, table, size));
     }
 
     /** For a snapshot. */

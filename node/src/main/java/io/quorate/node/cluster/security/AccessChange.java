@@ -73,6 +73,15 @@ public sealed interface AccessChange {
         return rules.stream().allMatch(Rule::fitsLevelOne) ? Feature.SECURITY : Feature.KAFKA_RULES;
     }
 
+    /** Returns the edit, if this change creates or alters a namespace. */
+    default Optional<Namespace.Edit> namespaceEdit() {
+        AccessChange change = unwrapped();
+        if (change instanceof CreateNamespace create) {
+            return Optional.of(create.edit());
+        }
+        return change instanceof AlterNamespace alter ? Optional.of(alter.edit()) : Optional.empty();
+    }
+
     /** Returns the change that a {@link Once} carries, or else this one. */
     default AccessChange unwrapped() {
         return this instanceof Once once ? once.change() : this;

@@ -46,6 +46,7 @@ public final class AccessState {
     private final TokenTable tokens = new TokenTable();
     private final RuleTable rules = new RuleTable();
     private final NamespaceTable namespaces = new NamespaceTable();
+    private final AccessShares shares = new AccessShares(namespaces, users, tokens, rules);
     private final SortedMap<String, Quota> quotas = new TreeMap<>();
 
     /** By key, the oldest first. */
@@ -357,7 +358,7 @@ public final class AccessState {
                     .mapRefusal(refusal -> refusal.with("user", create.user()));
         }
         User user = create.withId(lastUserId + 1);
-        return unless(users.whyNot(user), () -> {
+        return unless(users.whyNot(user).or(() -> shares.whyNoUser(user.name())), () -> {
             lastUserId++;
             users.put(user);
             return changed(1);
@@ -384,7 +385,7 @@ public final class AccessState {
             return new Result.Refused<>(ForeignName.hasNoCredentials(user.name()));
         }
         return mayHave(user, token)
-                ? tokens.create(token)
+                ? tokens.create(token, () -> shares.whyNoToken(user.name()))
                 : refused("user \"" + user.name() + "\" no longer has " + token.san() + "; log in in another way");
     }
 
@@ -414,7 +415,8 @@ public final class AccessState {
         List<Rule> added =
                 wanted.stream().distinct().filter(rule -> !rules.contains(rule)).toList();
         return unless(
-                rules.whyFull(added), () -> unlessLockedOut(concernManagers(added), added, rules::add, rules::remove));
+                rules.whyFull(added).or(() -> shares.whyNoRules(added)),
+                () -> unlessLockedOut(concernManagers(added), added, rules::add, rules::remove));
     }
 
     private Result<Integer> remove(List<Rule> unwanted) {

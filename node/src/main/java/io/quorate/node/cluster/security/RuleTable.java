@@ -20,6 +20,10 @@ final class RuleTable {
 
     private int size;
 
+    int size() {
+        return size;
+    }
+
     List<Rule> all() {
         return rules.keySet().stream()
                 .flatMap(principal -> of(principal).stream())

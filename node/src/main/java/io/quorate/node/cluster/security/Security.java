@@ -3,8 +3,10 @@ package io.quorate.node.cluster.security;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.namespace.Holdings;
 import io.quorate.node.feature.Feature;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.function.Consumer;
 
 /** The users and rights as one node knows them, and the audit log. Event loop only. */
@@ -32,6 +34,9 @@ public interface Security {
 
     /** Makes a change if this node is the metadata leader, and answers with the number of things that it changed. */
     void change(AccessChange change, Consumer<Result<Integer>> answer);
+
+    /** Returns what each namespace has in the registry, by prefix. */
+    SortedMap<String, Holdings> holdings();
 
     /** Whether all nodes understand the feature. False if this node is not admitted. */
     boolean has(Feature feature);

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** The tokens, by id. Part of {@link AccessState}. */
 final class TokenTable {
@@ -22,20 +23,24 @@ final class TokenTable {
         return Optional.ofNullable(byId.get(id));
     }
 
+    int size() {
+        return byId.size();
+    }
+
     List<Token> all() {
         return List.copyOf(byId.values());
     }
 
     /** Expired tokens are dropped only to make room, so that a wrong clock rarely destroys one. */
-    Result<Integer> create(Token token) {
+    Result<Integer> create(Token token, Supplier<Optional<Refusal>> whyNoShare) {
         if (byId.containsKey(token.id())) {
             return new Result.Refused<>(Refusal.of(Reason.CHANGE_REFUSED, "the token's random id is taken; try again")
                     .retryAfter(0));
         }
-        if (whyFull(token.user()).isPresent()) {
+        if (whyFull(token.user()).or(whyNoShare).isPresent()) {
             removeIf(old -> old.isExpiredAt(token.createdMillis()));
         }
-        Optional<Refusal> full = whyFull(token.user());
+        Optional<Refusal> full = whyFull(token.user()).or(whyNoShare);
         if (full.isPresent()) {
             return new Result.Refused<>(full.get());
         }

@@ -96,6 +96,8 @@ public final class Actions {
 
     public static final Action WHO_AM_I =
             anyUser("WhoAmI").charged(Charge.NOTHING).duringOutage();
+    public static final Action LIST_NAMESPACES = administrative("ListNamespaces");
+    public static final Action DESCRIBE_NAMESPACE = administrative("DescribeNamespace");
     public static final Action SET_SECURITY_MODE = onCluster(administrative("SetSecurityMode"));
     public static final Action LIST_USERS = overseeing("ListUsers");
     public static final Action ADD_ACLS = onCluster(administrative("AddAcls"));
@@ -289,6 +291,20 @@ public final class Actions {
 
     public static Action describeProducers(String topic) {
         return needs("DescribeProducers", topic(READ, topic));
+    }
+
+    // ---- namespaces
+
+    public static Action createNamespace(String prefix) {
+        return on("namespace", prefix, administrative("CreateNamespace"));
+    }
+
+    public static Action alterNamespace(String prefix) {
+        return on("namespace", prefix, administrative("AlterNamespace"));
+    }
+
+    public static Action deleteNamespace(String prefix) {
+        return on("namespace", prefix, administrative("DeleteNamespace"));
     }
 
     // ---- users

@@ -3,6 +3,7 @@ package io.quorate.node.door.quota;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.cluster.namespace.FairShare;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -12,7 +13,6 @@ import java.util.Optional;
  * leaves a quarter, two leave at least a sixteenth, and no list of active users is needed.
  */
 public final class UserShares {
-    private static final int HELD_PER_FREE = 3;
 
     private final long limit;
     private final String unit;
@@ -31,7 +31,7 @@ public final class UserShares {
     public Optional<Refusal> take(Tenant tenant, long amount) {
         if (tenant != Tenant.ANONYMOUS && amount > 0) {
             long own = held.getOrDefault(tenant, 0L);
-            if (own > 0 && (own + amount) / HELD_PER_FREE > limit - used - amount) {
+            if (own > 0 && (own + amount) / FairShare.HELD_PER_FREE > limit - used - amount) {
                 String message = "this user has " + own + " " + unit + " on this node, whose limit is " + limit
                         + "; the rest is kept for other users, so use fewer at a time";
                 return Optional.of(Refusal.of(Reason.OVERLOADED, message).retryAfter(retryMillis));

@@ -9,6 +9,7 @@ import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.ReadRecord;
 import io.quorate.v1.ReadTopicRequest;
 import io.quorate.v1.ReadTopicResponse;
@@ -23,12 +24,21 @@ import java.util.stream.Stream;
 final class Routes {
     private static final String TOPIC = "/v1/topics/{topic}";
     private static final String PARTITION = TOPIC + "/partitions/{partition}";
+    private static final String NAMESPACE = "/v1/namespaces/{prefix}";
     private static final String GROUP = "/v1/groups/{group}";
     private static final String TRANSACTION = "/v1/transactions/{transactionalId}";
     private static final String USER = "/v1/users/{user}";
 
     static final List<Route> ALL = Stream.of(
-                    log(), topics(), groups(), transactions(), cluster(), inspection(), logins(), rights())
+                    log(),
+                    topics(),
+                    namespaces(),
+                    groups(),
+                    transactions(),
+                    cluster(),
+                    inspection(),
+                    logins(),
+                    rights())
             .flatMap(List::stream)
             .toList();
 
@@ -96,6 +106,20 @@ final class Routes {
                         TOPIC + "/restore",
                         TopicServiceGrpc.getRestoreTopicMethod(),
                         "Restore a topic from the archive"));
+    }
+
+    private static List<Route> namespaces() {
+        return List.of(
+                Route.of(
+                        "GET", "/v1/namespaces", NamespaceServiceGrpc.getListNamespacesMethod(), "List the namespaces"),
+                Route.of(
+                        "POST",
+                        "/v1/namespaces",
+                        NamespaceServiceGrpc.getCreateNamespaceMethod(),
+                        "Create a namespace"),
+                Route.of("GET", NAMESPACE, NamespaceServiceGrpc.getDescribeNamespaceMethod(), "Get limits and usage"),
+                Route.of("PATCH", NAMESPACE, NamespaceServiceGrpc.getAlterNamespaceMethod(), "Change a namespace"),
+                Route.of("DELETE", NAMESPACE, NamespaceServiceGrpc.getDeleteNamespaceMethod(), "Delete a namespace"));
     }
 
     private static List<Route> groups() {

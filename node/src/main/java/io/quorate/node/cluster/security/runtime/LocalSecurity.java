@@ -8,6 +8,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.namespace.Holdings;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.AuditEvent;
@@ -22,6 +23,8 @@ import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -122,6 +125,11 @@ public final class LocalSecurity implements Security {
         } else {
             loop.run(() -> admitted.change(change, result -> callOut(() -> answer.accept(result))));
         }
+    }
+
+    @Override
+    public SortedMap<String, Holdings> holdings() {
+        return duties == null ? new TreeMap<>() : duties.holdings();
     }
 
     @Override

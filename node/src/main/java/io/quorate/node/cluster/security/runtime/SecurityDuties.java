@@ -5,6 +5,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
+import io.quorate.node.cluster.namespace.Holdings;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.AuditEvent;
@@ -12,6 +13,7 @@ import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.EventLoop;
+import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -75,6 +77,10 @@ public final class SecurityDuties {
 
     AccessState state() {
         return metadata.registry().access();
+    }
+
+    SortedMap<String, Holdings> holdings() {
+        return metadata.registry().shares().holdings(timeMillis());
     }
 
     boolean has(Feature feature) {

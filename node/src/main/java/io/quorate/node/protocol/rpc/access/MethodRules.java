@@ -21,6 +21,7 @@ import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.JoinRequest;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.MemberHello;
+import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.OffsetCommit;
 import io.quorate.v1.ResetRequest;
 import io.quorate.v1.ResetTarget;
@@ -38,7 +39,15 @@ import java.util.stream.Stream;
  */
 final class MethodRules {
     private static final List<MethodRule<?, ?>> ALL = Stream.of(
-                    log(), topics(), groups(), transactions(), cluster(), inspection(), security(), standard())
+                    log(),
+                    topics(),
+                    namespaces(),
+                    groups(),
+                    transactions(),
+                    cluster(),
+                    inspection(),
+                    security(),
+                    standard())
             .flatMap(List::stream)
             .toList();
 
@@ -95,6 +104,21 @@ final class MethodRules {
         }
         return Actions.alterTopic(
                 request.getTopic(), request.getPartitions() != 0 || request.getReplicationFactor() != 0, settings);
+    }
+
+    private static List<MethodRule<?, ?>> namespaces() {
+        return List.of(
+                rule(NamespaceServiceGrpc.getListNamespacesMethod(), Actions.LIST_NAMESPACES),
+                rule(NamespaceServiceGrpc.getDescribeNamespaceMethod(), Actions.DESCRIBE_NAMESPACE),
+                rule(
+                        NamespaceServiceGrpc.getCreateNamespaceMethod(),
+                        request -> Actions.createNamespace(request.getPrefix())),
+                rule(
+                        NamespaceServiceGrpc.getAlterNamespaceMethod(),
+                        request -> Actions.alterNamespace(request.getPrefix())),
+                rule(
+                        NamespaceServiceGrpc.getDeleteNamespaceMethod(),
+                        request -> Actions.deleteNamespace(request.getPrefix())));
     }
 
     private static List<MethodRule<?, ?>> groups() {

@@ -77,7 +77,7 @@ import java.util.function.UnaryOperator;
  */
 public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServiceImplBase {
 
-    private interface Handling {
+    interface Handling {
         void run() throws InvalidRequestException;
     }
 
@@ -381,7 +381,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     }
 
     /** Returns a wrapper that makes the change of this request take effect only once, if the request has an id. */
-    private UnaryOperator<AccessChange> once(Message request, String id) throws InvalidRequestException {
+    static UnaryOperator<AccessChange> once(Message request, String id) throws InvalidRequestException {
         if (Requests.id(id).isEmpty() || !security().has(Feature.REPEATABLE_ACCESS_CHANGES)) {
             return UnaryOperator.identity();
         }
@@ -389,7 +389,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
         return change -> new AccessChange.Once(key, change);
     }
 
-    private static void checked(StreamObserver<?> client, Handling handling) {
+    static void checked(StreamObserver<?> client, Handling handling) {
         try {
             handling.run();
         } catch (InvalidRequestException invalid) {
