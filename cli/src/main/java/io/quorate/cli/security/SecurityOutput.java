@@ -22,13 +22,13 @@ final class SecurityOutput {
 
     private SecurityOutput() {}
 
-    static Table users(List<UserInfo> users) {
+    static Table users(List<UserInfo> users, List<String> auditors) {
         Table table = new Table("USER", "STATE", "ROLE", ">PASSWORDS", "SANS");
         for (UserInfo user : users) {
             table.row(
                     user.name(),
                     user.disabled() ? "disabled" : "enabled",
-                    user.administrator() ? "administrator" : "user",
+                    user.administrator() ? "administrator" : auditors.contains(user.name()) ? "auditor" : "user",
                     user.passwords(),
                     user.sans().isEmpty() ? NONE : String.join(" ", user.sans()));
         }

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Function;
@@ -114,6 +115,11 @@ public final class UserVerb extends Verb {
         private boolean admin;
 
         @Option(
+                names = "--auditor",
+                description = "The user may describe everything, list users and rights, and read the audit log.")
+        private boolean auditor;
+
+        @Option(
                 names = "--san",
                 paramLabel = "SAN",
                 description = "A further name of the user in certificates: uri:..., dns:... or email:... Repeatable.")
@@ -128,10 +134,11 @@ public final class UserVerb extends Verb {
             requireOnePasswordOption(noPassword, passwordFile != null);
             boolean without = noPassword || (ForeignName.is(name) && passwordFile == null);
             Optional<String> password = without ? Optional.empty() : Optional.of(newPassword(context, passwordFile));
+            NewUser user = new NewUser(name, password, admin, sans);
             return changeUser(
                     "added user " + name,
                     password.filter(generated -> passwordFile == null),
-                    security -> security.createUser(new NewUser(name, password, admin, sans)));
+                    security -> auditor ? security.createAuditor(user) : security.createUser(user));
         }
     }
 
@@ -143,7 +150,15 @@ public final class UserVerb extends Verb {
 
         @Override
         public Integer call() {
-            return list("users", ask(SecurityAdmin::listUsers), SecurityOutput::users, SecurityOutput::user);
+            return ask(security -> {
+                List<UserInfo> users = security.listUsers();
+                List<String> auditors = security.listAuditors();
+                return list("users", users, all -> SecurityOutput.users(all, auditors), user -> {
+                    Map<String, Object> json = SecurityOutput.user(user);
+                    json.put("auditor", auditors.contains(user.name()));
+                    return json;
+                });
+            });
         }
     }
 
@@ -178,6 +193,9 @@ public final class UserVerb extends Verb {
         @Option(names = "--admin", negatable = true, description = "Whether the user is an administrator.")
         private @Nullable Boolean admin;
 
+        @Option(names = "--auditor", negatable = true, description = "Whether the user is an auditor.")
+        private @Nullable Boolean auditor;
+
         @Option(names = "--add-san", paramLabel = "SAN", description = "See user add --san. Repeatable.")
         private List<String> addedSans = new ArrayList<>();
 
@@ -194,15 +212,21 @@ public final class UserVerb extends Verb {
             String name = userOrCaller(user);
             String sentence = "changed user " + name;
             UserChange change = change();
+            boolean unchanged = change.equals(UserChange.NONE) && auditor == null;
             if (passwordFile == null && !generate) {
-                if (keepPrevious || change.equals(UserChange.NONE)) {
+                if (keepPrevious || unchanged) {
                     throw CliException.usage(
                             keepPrevious ? "--keep-previous needs a new password" : "nothing to change",
                             "quorate user set --help shows the options");
                 }
-                return report(sentence, SecurityOutput.user(withdraw(security -> security.alterUser(name, change))));
+                return report(sentence, SecurityOutput.user(withdraw(security -> {
+                    if (auditor != null) {
+                        security.setAuditor(name, auditor);
+                    }
+                    return security.alterUser(name, change);
+                })));
             }
-            if (!change.equals(UserChange.NONE)) {
+            if (!unchanged) {
                 throw CliException.usage(
                         "a new password and other changes cannot be made in one step", "run one command for each");
             }

@@ -90,6 +90,14 @@ public interface SecurityAdmin {
 
     UserInfo alterUser(String user, UserChange change);
 
+    /** As {@link #createUser}. An auditor describes everything, lists users and rights, and reads the audit log. */
+    UserInfo createAuditor(NewUser user);
+
+    UserInfo setAuditor(String user, boolean auditor);
+
+    /** Returns the names of the users and roles that are auditors. */
+    List<String> listAuditors();
+
     /** Replaces all passwords of a user, who may be {@link #CALLER}. */
     UserInfo setPassword(String user, String password);
 
@@ -99,6 +107,7 @@ public interface SecurityAdmin {
     /** Deletes a user with its tokens, rules and quota. Returns false if there was none. */
     boolean deleteUser(String user);
 
+    /** The administrator of a namespace gets only its part of this list, and of those of tokens and rules. */
     List<UserInfo> listUsers();
 
     /**

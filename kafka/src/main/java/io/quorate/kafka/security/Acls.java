@@ -44,7 +44,15 @@ record Acls(Protocol.Host host) {
             "security is off in this cluster, so no rule applies; 'quorate security observe' or 'enable' changes that");
 
     /** A rule that is to be added or removed, with the way to report that this failed. */
-    private record Wanted(Rule rule, Consumer<Failure> onFailed) {}
+    private record Wanted(Rule rule, Consumer<Failure> onFailed) {
+        /** A rule that the caller may not change would fail the others of its chunk. */
+        void addIfAllowed(AccessRequest access, String api, List<Wanted> all) {
+            access.grant
+                    .whyNot(Actions.changeRule(rule).named(api))
+                    .map(Failure::of)
+                    .ifPresentOrElse(onFailed, () -> all.add(this));
+        }
+    }
 
     /** The rules of one change at the leader. They have one principal, so one user's limit fails no other's rules. */
     private record Chunk(String principal, List<Wanted> wanted) {
@@ -134,14 +142,14 @@ record Acls(Protocol.Host host) {
                     Steps.each(
                             request,
                             request.body().creations(),
-                            acl -> response.results().add(check(acl, wanted)),
+                            acl -> response.results().add(check(access, acl, wanted)),
                             () -> add(access, wanted, () -> request.answer(response)));
                 },
                 refuseAll);
     }
 
-    /** Returns the result of a creation, and adds its rule to {@code wanted} if it is valid. */
-    private static AclCreationResult check(AclCreation acl, List<Wanted> wanted) {
+    /** Returns the result of a creation, and adds its rule to {@code wanted} if it is valid and allowed. */
+    private static AclCreationResult check(AccessRequest access, AclCreation acl, List<Wanted> wanted) {
         AclCreationResult result = new AclCreationResult().setErrorMessage(null);
         new Binding(
                         acl.resourceType(),
@@ -153,7 +161,8 @@ record Acls(Protocol.Host host) {
                         acl.permissionType())
                 .toRule()
                 .ifOkOrElse(
-                        rule -> wanted.add(new Wanted(rule, failure -> failed(result, failure))),
+                        rule -> new Wanted(rule, failure -> failed(result, failure))
+                                .addIfAllowed(access, "CreateAcls", wanted),
                         refusal -> failed(result, Failure.of(refusal)));
         return result;
     }
@@ -188,7 +197,7 @@ record Acls(Protocol.Host host) {
                             access.request,
                             request.body().filters(),
                             (filter, next) -> {
-                                response.filterResults().add(select(filterOf(filter), left, wanted));
+                                response.filterResults().add(select(access, filterOf(filter), left, wanted));
                                 next.run();
                             },
                             () -> remove(access, wanted, () -> request.answer(response)));
@@ -214,7 +223,8 @@ record Acls(Protocol.Host host) {
     }
 
     /** Moves the rules that match from {@code left} to {@code wanted}. */
-    private static DeleteAclsFilterResult select(BindingFilter filter, Map<Binding, Rule> left, List<Wanted> wanted) {
+    private static DeleteAclsFilterResult select(
+            AccessRequest access, BindingFilter filter, Map<Binding, Rule> left, List<Wanted> wanted) {
         DeleteAclsFilterResult result = new DeleteAclsFilterResult().setErrorMessage(null);
         for (Binding binding : left.keySet().stream().filter(filter::matches).toList()) {
             DeleteAclsMatchingAcl match = new DeleteAclsMatchingAcl()
@@ -227,8 +237,9 @@ record Acls(Protocol.Host host) {
                     .setOperation(binding.operation())
                     .setPermissionType(binding.permission());
             result.matchingAcls().add(match);
-            wanted.add(new Wanted(requireNonNull(left.remove(binding)), failure -> match.setErrorCode(failure.code())
-                    .setErrorMessage(failure.message())));
+            new Wanted(requireNonNull(left.remove(binding)), failure -> match.setErrorCode(failure.code())
+                            .setErrorMessage(failure.message()))
+                    .addIfAllowed(access, "DeleteAcls", wanted);
         }
         return result;
     }

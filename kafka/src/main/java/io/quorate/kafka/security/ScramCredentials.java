@@ -4,6 +4,7 @@ package io.quorate.kafka.security;
 import com.google.protobuf.ByteString;
 import io.quorate.kafka.wire.Request;
 import io.quorate.kafka.wire.Steps;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.User;
 import io.quorate.node.door.access.Actions;
@@ -41,8 +42,10 @@ record ScramCredentials(Protocol.Host host) {
                 request,
                 Actions.LIST_USERS.named("DescribeUserScramCredentials"),
                 access -> {
+                    Map<String, User> visible = new LinkedHashMap<>();
+                    access.grant.users().forEach(user -> visible.put(user.name(), user));
                     Stream<String> names = asked == null || asked.isEmpty()
-                            ? access.state().users().stream()
+                            ? visible.values().stream()
                                     .filter(user -> !user.passwords().isEmpty())
                                     .map(User::name)
                             : asked.stream().map(UserName::name).distinct();
@@ -51,7 +54,7 @@ record ScramCredentials(Protocol.Host host) {
                     Steps.each(
                             request,
                             names.toList(),
-                            name -> response.results().add(described(access, name)),
+                            name -> response.results().add(described(name, Optional.ofNullable(visible.get(name)))),
                             () -> request.answer(response));
                 },
                 failure -> request.answer(new DescribeUserScramCredentialsResponseData()
@@ -59,21 +62,21 @@ record ScramCredentials(Protocol.Host host) {
                         .setErrorMessage(failure.message())));
     }
 
-    private static DescribeUserScramCredentialsResult described(AccessRequest access, String user) {
+    private static DescribeUserScramCredentialsResult described(String name, Optional<User> user) {
         List<CredentialInfo> records = Stream.of(Scram.Hash.values())
-                .flatMap(hash -> recordOf(access, user, hash).stream())
+                .flatMap(hash -> recordOf(user, hash).stream())
                 .map(record ->
                         new CredentialInfo().setMechanism(codeOf(record.hash())).setIterations(record.iterations()))
                 .toList();
-        DescribeUserScramCredentialsResult result = new DescribeUserScramCredentialsResult().setUser(user);
+        DescribeUserScramCredentialsResult result = new DescribeUserScramCredentialsResult().setUser(name);
         return records.isEmpty()
                 ? result.setErrorCode(Errors.RESOURCE_NOT_FOUND.code())
                         .setErrorMessage("no user of this name has a password")
                 : result.setErrorMessage(null).setCredentialInfos(records);
     }
 
-    private static Optional<Scram> recordOf(AccessRequest access, String user, Scram.Hash hash) {
-        return access.state().user(user).stream()
+    private static Optional<Scram> recordOf(Optional<User> user, Scram.Hash hash) {
+        return user.stream()
                 .flatMap(known -> known.passwords().stream())
                 .flatMap(password -> password.record(hash).stream())
                 .findFirst();
@@ -163,8 +166,14 @@ record ScramCredentials(Protocol.Host host) {
         if (!User.isName(change.getUser())) {
             return Optional.of(new Failure(Errors.UNACCEPTABLE_CREDENTIAL, User.NAME_RULE));
         }
+        // The next check would tell a team's administrator whether a user of another team has a password.
+        Optional<Refusal> denied =
+                access.grant.whyNot(Actions.alterUser(change.getUser()).named("AlterUserScramCredentials"));
+        if (denied.isPresent()) {
+            return denied.map(Failure::of);
+        }
         if (change.getRemove()) {
-            return recordOf(access, change.getUser(), hash.get()).isPresent()
+            return recordOf(access.state().user(change.getUser()), hash.get()).isPresent()
                     ? Optional.empty()
                     : Optional.of(new Failure(
                             Errors.RESOURCE_NOT_FOUND, "the user has no password for " + change.getMechanism()));

@@ -95,17 +95,51 @@ public final class SecurityCalls implements SecurityAdmin {
 
     @Override
     public UserInfo createUser(NewUser user) {
+        return create(user, false);
+    }
+
+    @Override
+    public UserInfo createAuditor(NewUser user) {
+        return create(user, true);
+    }
+
+    private UserInfo create(NewUser user, boolean auditor) {
         String what = "creation of a user";
         CreateUserRequest.Builder request = CreateUserRequest.newBuilder()
                 .setUser(user.name())
                 .setAdministrator(user.administrator())
+                .setAuditor(auditor)
                 .addAllSans(user.sans());
         user.password().ifPresent(password -> {
             requireTls(what);
             request.setPassword(password);
         });
-        return SecurityMessages.user(change(what, SecurityServiceGrpc.getCreateUserMethod(), request.build())
-                .getUser());
+        return flagged(
+                change(what, SecurityServiceGrpc.getCreateUserMethod(), request.build())
+                        .getUser(),
+                auditor);
+    }
+
+    @Override
+    public UserInfo setAuditor(String user, boolean auditor) {
+        AlterUserRequest request =
+                AlterUserRequest.newBuilder().setUser(user).setAuditor(auditor).build();
+        return flagged(
+                change("change of a user", SecurityServiceGrpc.getAlterUserMethod(), request)
+                        .getUser(),
+                auditor);
+    }
+
+    /** An older leader ignores the field. */
+    private static UserInfo flagged(io.quorate.v1.User user, boolean auditor) {
+        if (auditor && !user.getAuditor()) {
+            throw Failure.refusal(
+                            "FEATURE_NOT_ENABLED",
+                            "user \"" + user.getName()
+                                    + "\" exists, but the node's release has no auditors; upgrade all nodes")
+                    .toException("appointment of an auditor", Outcome.NOT_APPLIED);
+        }
+        return SecurityMessages.user(user);
     }
 
     @Override
@@ -178,10 +212,20 @@ public final class SecurityCalls implements SecurityAdmin {
 
     @Override
     public List<UserInfo> listUsers() {
-        ListUsersRequest request = ListUsersRequest.getDefaultInstance();
-        return ask("list of users", SecurityServiceGrpc.getListUsersMethod(), request).getUsersList().stream()
-                .map(SecurityMessages::user)
+        return users().stream().map(SecurityMessages::user).toList();
+    }
+
+    @Override
+    public List<String> listAuditors() {
+        return users().stream()
+                .filter(io.quorate.v1.User::getAuditor)
+                .map(io.quorate.v1.User::getName)
                 .toList();
+    }
+
+    private List<io.quorate.v1.User> users() {
+        return ask("list of users", SecurityServiceGrpc.getListUsersMethod(), ListUsersRequest.getDefaultInstance())
+                .getUsersList();
     }
 
     @Override

@@ -22,6 +22,7 @@ public sealed interface AccessChange {
     /** One for each record. A switch expression over it without a default does not compile while it lacks a kind. */
     enum Kind {
         ONCE,
+        DELEGATED,
         BOOTSTRAP,
         SET_MODE,
         CREATE_USER,
@@ -45,7 +46,7 @@ public sealed interface AccessChange {
 
     /** Returns the feature that all nodes must have for this change. */
     default Feature feature() {
-        AccessChange change = unwrapped();
+        AccessChange change = this instanceof Once once ? once.change() : this;
         return switch (change.kind()) {
             case BOOTSTRAP -> featureOf(Optional.of(((Bootstrap) change).password()));
             case CREATE_USER -> {
@@ -58,7 +59,7 @@ public sealed interface AccessChange {
             case ALTER_USER -> ((AlterUser) change).auditor().isPresent() ? Feature.AUDITORS : Feature.SECURITY;
             case SET_PASSWORD -> featureOf(Optional.of(((SetPassword) change).password()));
             case SET_SCRAM, SET_SECRET -> Feature.SCRAM_LOGINS;
-            case CREATE_NAMESPACE, ALTER_NAMESPACE, DELETE_NAMESPACE, SET_FULL -> Feature.NAMESPACES;
+            case DELEGATED, CREATE_NAMESPACE, ALTER_NAMESPACE, DELETE_NAMESPACE, SET_FULL -> Feature.NAMESPACES;
             case ADD_RULES -> featureOf(((AddRules) change).rules());
             case REMOVE_RULES -> featureOf(((RemoveRules) change).rules());
             case ONCE, SET_MODE, DELETE_USER, CREATE_TOKEN, REVOKE_TOKEN, SET_QUOTA -> Feature.SECURITY;
@@ -82,9 +83,27 @@ public sealed interface AccessChange {
         return change instanceof AlterNamespace alter ? Optional.of(alter.edit()) : Optional.empty();
     }
 
-    /** Returns the change that a {@link Once} carries, or else this one. */
+    /** Returns the change that a {@link Once} or a {@link Delegated} carries, or else this one. */
     default AccessChange unwrapped() {
-        return this instanceof Once once ? once.change() : this;
+        if (this instanceof Once once) {
+            return once.change().unwrapped();
+        }
+        return this instanceof Delegated delegated ? delegated.change() : this;
+    }
+
+    /** A {@link Once} stays outermost, so a repeated request succeeds as the first did. */
+    default AccessChange delegatedTo(Actor actor) {
+        return this instanceof Once once
+                ? new Once(once.key(), once.change().delegatedTo(actor))
+                : new Delegated(actor, this);
+    }
+
+    /** A change by a user who may not alter the cluster. It takes effect only if its {@link Delegation} allows it. */
+    record Delegated(Actor by, AccessChange change) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.DELEGATED;
+        }
     }
 
     /**

@@ -37,7 +37,11 @@ public final class AccessCodec {
     private static AccessCommand.Builder command(AccessChange change) {
         AccessCommand.Builder command = AccessCommand.newBuilder();
         return switch (change.kind()) {
-            case ONCE -> command(change.unwrapped()).setRequestKey(((AccessChange.Once) change).key());
+            case ONCE ->
+                command(((AccessChange.Once) change).change()).setRequestKey(((AccessChange.Once) change).key());
+            case DELEGATED ->
+                command(change.unwrapped())
+                        .addAllBy(((AccessChange.Delegated) change).by().names().toList());
             case BOOTSTRAP -> {
                 AccessChange.Bootstrap first = (AccessChange.Bootstrap) change;
                 yield command.setBootstrap(BootstrapCommand.newBuilder()
@@ -89,7 +93,10 @@ public final class AccessCodec {
     }
 
     public static AccessChange decode(AccessCommand command) {
-        AccessChange change = changeIn(command);
+        List<String> by = command.getByList();
+        AccessChange change = by.isEmpty()
+                ? changeIn(command)
+                : changeIn(command).delegatedTo(new Actor(by.get(0), by.subList(1, by.size())));
         return command.getRequestKey().isEmpty() ? change : new AccessChange.Once(command.getRequestKey(), change);
     }
 

@@ -210,9 +210,14 @@ public final class AccessState {
     private Optional<Decision> byOffice(List<User> rows, Operation operation, Resource resource) {
         boolean audits = Operation.DESCRIBE.includes(operation)
                 || (operation == Operation.READ && resource.equals(Resource.AUDIT_LOG));
+        Optional<Namespace> namespace = namespaces.of(resource.name());
         for (User row : rows) {
             if (row.administrator()) {
                 return Optional.of(Decision.held(Decision.Cause.ADMINISTRATOR, row, "an administrator"));
+            } else if (namespace.isPresent() && namespace.get().administrators().contains(row.name())) {
+                String office =
+                        "an administrator of namespace \"" + namespace.get().prefix() + "\"";
+                return Optional.of(Decision.held(Decision.Cause.NAMESPACE_ADMINISTRATOR, row, office));
             } else if (row.auditor() && audits) {
                 return Optional.of(Decision.held(Decision.Cause.AUDITOR, row, "an auditor"));
             }
@@ -251,6 +256,12 @@ public final class AccessState {
                 AccessChange.Once once = (AccessChange.Once) change;
                 Done earlier = requests.get(once.key());
                 yield earlier != null ? changed(earlier.things()) : remember(once.key(), apply(once.change()));
+            }
+            case DELEGATED -> {
+                AccessChange.Delegated delegated = (AccessChange.Delegated) change;
+                yield unless(
+                        new Delegation(this, delegated.by()).whyNot(delegated.change()),
+                        () -> dispatch(delegated.change()));
             }
             case BOOTSTRAP -> bootstrap((AccessChange.Bootstrap) change);
             case SET_MODE -> setMode((AccessChange.SetMode) change);

@@ -16,6 +16,7 @@ import static io.quorate.node.door.access.Right.transaction;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Resource;
+import io.quorate.node.cluster.security.Rule;
 import io.quorate.node.door.login.Login;
 import io.quorate.node.door.quota.Charge;
 import java.util.ArrayList;
@@ -84,8 +85,8 @@ public final class Actions {
     // These only work out the changes. Each change then passes the door by itself, and is audited.
     public static final Action PLAN_ELECTIONS = administrative("ElectLeaders");
     public static final Action PLAN_QUOTAS = administrative("AlterClientQuotas");
-    public static final Action PLAN_RULES = administrative("AddAcls");
-    public static final Action PLAN_PASSWORDS = administrative("AlterUserScramCredentials");
+    public static final Action PLAN_RULES = delegable("AddAcls");
+    public static final Action PLAN_PASSWORDS = delegable("AlterUserScramCredentials");
     public static final Action PLAN_MOVES = administrative("AlterPartitionReassignments");
 
     public static final Action DESCRIBE_CLUSTER_SETTINGS =
@@ -96,12 +97,11 @@ public final class Actions {
 
     public static final Action WHO_AM_I =
             anyUser("WhoAmI").charged(Charge.NOTHING).duringOutage();
-    public static final Action LIST_NAMESPACES = administrative("ListNamespaces");
-    public static final Action DESCRIBE_NAMESPACE = administrative("DescribeNamespace");
+    public static final Action LIST_NAMESPACES = listing("ListNamespaces");
     public static final Action SET_SECURITY_MODE = onCluster(administrative("SetSecurityMode"));
-    public static final Action LIST_USERS = overseeing("ListUsers");
-    public static final Action ADD_ACLS = onCluster(administrative("AddAcls"));
-    public static final Action REMOVE_ACLS = onCluster(administrative("RemoveAcls"));
+    public static final Action LIST_USERS = listing("ListUsers");
+    public static final Action ADD_ACLS = onCluster(delegable("AddAcls"));
+    public static final Action REMOVE_ACLS = onCluster(delegable("RemoveAcls"));
     public static final Action SET_QUOTA = onCluster(administrative("SetQuota")).charged(Charge.NOTHING);
     public static final Action LIST_QUOTAS = overseeing("ListQuotas");
 
@@ -300,7 +300,11 @@ public final class Actions {
     }
 
     public static Action alterNamespace(String prefix) {
-        return on("namespace", prefix, administrative("AlterNamespace"));
+        return on("namespace", prefix, personal("AlterNamespace", caller -> caller.delegation().prefixes().contains(prefix)));
+    }
+
+    public static Action describeNamespace(String prefix) {
+        return personal("DescribeNamespace", caller -> caller.oversees() || caller.delegation().prefixes().contains(prefix));
     }
 
     public static Action deleteNamespace(String prefix) {
@@ -310,46 +314,77 @@ public final class Actions {
     // ---- users
 
     public static Action createUser(String user) {
-        return onUser(user, administrative("CreateUser"));
+        return onUser(user, personal("CreateUser", caller -> isOfTeam(user, caller)));
     }
 
     public static Action alterUser(String user) {
-        return onUser(user, administrative("AlterUser"));
+        return onUser(user, personal("AlterUser", caller -> isOfTeam(user, caller)));
     }
 
     public static Action deleteUser(String user) {
-        return onUser(user, administrative("DeleteUser"));
+        return onUser(user, personal("DeleteUser", caller -> isOfTeam(user, caller)));
     }
 
     /** @param user empty for the caller */
     public static Action setPassword(String user) {
         return onUser(
-                user, personal("SetPassword", caller -> isSelf(user, caller) && caller.hasShown(Login.Kind.PASSWORD)));
+                user,
+                personal(
+                        "SetPassword",
+                        caller ->
+                                isSelf(user, caller) ? caller.hasShown(Login.Kind.PASSWORD) : isOfTeam(user, caller)));
     }
 
     /** A stolen token must not outlast its expiry by creating another one. An empty name means the caller. */
     public static Action createToken(String user) {
         return onUser(
-                user, personal("CreateToken", caller -> isSelf(user, caller) && !caller.hasShown(Login.Kind.TOKEN)));
+                user,
+                personal(
+                        "CreateToken",
+                        caller -> isSelf(user, caller) ? !caller.hasShown(Login.Kind.TOKEN) : isOfTeam(user, caller)));
     }
 
     public static Action revokeToken(String id) {
-        return onCluster(personal("RevokeToken", caller -> caller.ownsToken(id)));
+        return onCluster(personal("RevokeToken", caller -> caller.ownerOfToken(id)
+                .filter(user -> caller.is(user) || isOfTeam(user, caller))
+                .isPresent()));
     }
 
     /** @param user empty for all users */
     public static Action listTokens(String user) {
-        return personal("ListTokens", caller -> caller.is(user) || caller.oversees());
+        return personal("ListTokens", caller -> caller.is(user) || maySeeLists(caller));
     }
 
     /** @param principal empty for all principals */
     public static Action listAcls(String principal) {
-        return personal("ListAcls", caller -> caller.is(principal) || caller.oversees());
+        return personal("ListAcls", caller -> caller.is(principal) || maySeeLists(caller));
     }
 
-    /** @param user empty for the caller */
-    public static Action checkAccess(String user) {
-        return personal("CheckAccess", caller -> isSelf(user, caller) || caller.oversees());
+    /** One rule of a request that answers for each by itself. */
+    public static Action changeRule(Rule rule) {
+        return personal("AddAcls", caller -> caller.delegation().manages(rule));
+    }
+
+    /**
+     * @param user empty for the caller
+     * @param name of the resource
+     */
+    public static Action checkAccess(String user, String name) {
+        return personal(
+                "CheckAccess",
+                caller -> isSelf(user, caller)
+                        || caller.oversees()
+                        || caller.delegation().coversName(name)
+                        || caller.delegation().manages(user));
+    }
+
+    /** The registry checks the rest when it applies the change; see {@link Grant#change}. */
+    private static boolean isOfTeam(String user, Caller caller) {
+        return caller.delegation().coversUser(user);
+    }
+
+    private static boolean maySeeLists(Caller caller) {
+        return caller.oversees() || !caller.delegation().prefixes().isEmpty();
     }
 
     private static boolean isSelf(String user, Caller caller) {
@@ -391,7 +426,17 @@ public final class Actions {
         return personal(name, Caller::oversees);
     }
 
-    /** Administrative, unless the action is about the caller. */
+    /** For lists of which a team's administrator sees its part. */
+    private static Action listing(String name) {
+        return personal(name, Actions::maySeeLists);
+    }
+
+    /** For changes that a team's administrator may ask for. {@link Grant#change} holds it to its namespaces. */
+    private static Action delegable(String name) {
+        return personal(name, caller -> !caller.delegation().prefixes().isEmpty());
+    }
+
+    /** Administrative, unless the action is the caller's own business. */
     private static Action personal(String name, Predicate<Caller> isOwn) {
         return action(name, caller -> isOwn.test(caller) ? List.of() : List.of(Right.ALTER_CLUSTER));
     }

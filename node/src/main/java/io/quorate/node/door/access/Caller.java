@@ -9,8 +9,10 @@ import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.AuditEvent.Outcome;
 import io.quorate.node.cluster.security.Decision;
+import io.quorate.node.cluster.security.Delegation;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Security;
+import io.quorate.node.cluster.security.Token;
 import io.quorate.node.cluster.security.User;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.Identity;
@@ -220,14 +222,18 @@ public final class Caller {
         return identity instanceof Login login && login.kind() == kind;
     }
 
-    boolean ownsToken(String id) {
-        return security.state().token(id).filter(token -> is(token.user())).isPresent();
+    Optional<String> ownerOfToken(String id) {
+        return security.state().token(id).map(Token::user);
     }
 
     /** Whether the caller may list all users and rights: it alters the cluster, or is an auditor. */
     boolean oversees() {
         return may(Right.ALTER_CLUSTER)
                 || (security.state().rowsOf(actor()).stream().anyMatch(User::auditor) && may(Right.DESCRIBE_CLUSTER));
+    }
+
+    Delegation delegation() {
+        return new Delegation(security.state(), actor());
     }
 
     boolean isRestricted() {
@@ -590,6 +596,8 @@ public final class Caller {
         if (reason == null || unknown) {
             Outcome outcome = unknown ? Outcome.UNKNOWN : Outcome.DONE;
             action.arguments.get().forEach(text -> audit(action.kind, outcome, user, object, text));
+        } else if (result instanceof Result.Refused<?> denied && reason == Reason.PERMISSION_DENIED) {
+            audit(action.kind, Outcome.REFUSED, user, object, denied.refusal().message());
         } else if (reason != Reason.NOT_LEADER && reason != Reason.NO_LEADER && reason != Reason.QUOTA_EXCEEDED) {
             audit(action.kind, Outcome.FAILED, user, reason == Reason.INVALID_ARGUMENT ? "" : object, reason.name());
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.access;
 
+import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.GroupApi;
@@ -10,11 +11,15 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.Topology;
 import io.quorate.node.api.TransactionApi;
 import io.quorate.node.api.TransactionDescription;
+import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.Decision;
+import io.quorate.node.cluster.security.Delegation;
 import io.quorate.node.cluster.security.Rule;
 import io.quorate.node.cluster.security.Security;
+import io.quorate.node.cluster.security.Token;
+import io.quorate.node.cluster.security.User;
 import io.quorate.node.door.login.Credentials;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -175,6 +180,29 @@ public final class Grant {
     /** Leaves out the topics that the caller may not describe. */
     public TransactionDescription visibleTransaction(TransactionDescription whole) {
         return show(whole, VisibleParts::ofTransaction);
+    }
+
+    /** Makes a change of users, rights or namespaces. The registry holds a team's administrator to its namespaces. */
+    public void change(AccessChange change, Consumer<Result<Integer>> answer) {
+        boolean allowed = allows(Right.ALTER_CLUSTER) || delegation().isPersonal(change.unwrapped());
+        security().change(allowed ? change : change.delegatedTo(caller.actor()), answer);
+    }
+
+    public Delegation delegation() {
+        return caller.delegation();
+    }
+
+    public List<Namespace> namespaces() {
+        return show(List.copyOf(security().state().namespaces().all()), VisibleParts::ofNamespaces);
+    }
+
+    public List<User> users() {
+        return show(security().state().users(), (users, viewer) -> VisibleParts.ofUsers(users, User::name, viewer));
+    }
+
+    /** Some may have expired. */
+    public List<Token> tokens() {
+        return show(security().state().tokens(), (tokens, viewer) -> VisibleParts.ofUsers(tokens, Token::user, viewer));
     }
 
     /** @param principal empty for all principals */

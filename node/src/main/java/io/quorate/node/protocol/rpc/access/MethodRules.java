@@ -109,7 +109,7 @@ final class MethodRules {
     private static List<MethodRule<?, ?>> namespaces() {
         return List.of(
                 rule(NamespaceServiceGrpc.getListNamespacesMethod(), Actions.LIST_NAMESPACES),
-                rule(NamespaceServiceGrpc.getDescribeNamespaceMethod(), Actions.DESCRIBE_NAMESPACE),
+                rule(NamespaceServiceGrpc.getDescribeNamespaceMethod(), request -> Actions.describeNamespace(request.getPrefix())),
                 rule(
                         NamespaceServiceGrpc.getCreateNamespaceMethod(),
                         request -> Actions.createNamespace(request.getPrefix())),
@@ -279,7 +279,9 @@ final class MethodRules {
                         .named("SetScramRecord")),
                 rule(SecurityServiceGrpc.getCreateTokenMethod(), request -> Actions.createToken(request.getUser())),
                 rule(SecurityServiceGrpc.getListTokensMethod(), request -> Actions.listTokens(request.getUser())),
-                rule(SecurityServiceGrpc.getCheckAccessMethod(), request -> Actions.checkAccess(request.getUser())),
+                rule(
+                        SecurityServiceGrpc.getCheckAccessMethod(),
+                        request -> Actions.checkAccess(request.getUser(), request.getName())),
                 rule(SecurityServiceGrpc.getRevokeTokenMethod(), request -> Actions.revokeToken(request.getId())),
                 rule(SecurityServiceGrpc.getListAclsMethod(), request -> Actions.listAcls(request.getPrincipal())));
     }

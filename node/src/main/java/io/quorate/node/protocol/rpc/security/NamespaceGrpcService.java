@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.security;
 
+import io.quorate.node.door.access.Grant;
 import static io.quorate.node.protocol.rpc.security.SecurityGrpcService.checked;
 import static io.quorate.node.protocol.rpc.security.SecurityGrpcService.once;
 
@@ -71,12 +72,13 @@ public final class NamespaceGrpcService extends NamespaceServiceGrpc.NamespaceSe
 
     @Override
     public void listNamespaces(ListNamespacesRequest request, StreamObserver<ListNamespacesResponse> client) {
-        Security node = CurrentCall.grant().security();
+        Grant grant = CurrentCall.grant();
+        Security node = grant.security();
         node.whenCurrent(() -> Answers.send(
                 client,
                 ListNamespacesResponse.newBuilder()
                         .addAllNamespaces(
-                                describe(node, node.state().namespaces().all()))
+                                describe(node, grant.namespaces()))
                         .build()));
     }
 
@@ -85,8 +87,7 @@ public final class NamespaceGrpcService extends NamespaceServiceGrpc.NamespaceSe
         checked(client, () -> {
             AccessChange delete = new AccessChange.DeleteNamespace(NamespaceArguments.prefix(request.getPrefix()));
             CurrentCall.grant()
-                    .security()
-                    .change(
+.change(
                             once(request, request.getRequestId()).apply(delete),
                             result -> Answers.send(client, result, rows -> DeleteNamespaceResponse.newBuilder()
                                     .setDeleted(rows > 0)
@@ -100,7 +101,7 @@ public final class NamespaceGrpcService extends NamespaceServiceGrpc.NamespaceSe
             AccessChange change,
             Function<io.quorate.v1.Namespace, P> response) {
         Security node = CurrentCall.grant().security();
-        node.change(
+        CurrentCall.grant().change(
                 change, result -> Answers.send(client, result.flatMap(changed -> describe(node, prefix)), response));
     }
 

@@ -107,6 +107,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
                     .addAllAcls(toProto(grant.rulesOf(User.EVERY))));
             return response.setAuditor(
                             state.rowsOf(grant.caller().actor()).stream().anyMatch(User::auditor))
+                    .addAllAdministeredNamespaces(grant.delegation().prefixes())
                     .build();
         });
     }
@@ -149,9 +150,9 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
             String name = SecurityArguments.user(request.getUser());
             List<String> sans = SecurityArguments.sans("sans", request.getSansList());
             UnaryOperator<AccessChange> once = once(request, request.getRequestId());
-            Security node = security();
+            Grant grant = CurrentCall.grant();
             Consumer<Optional<Password>> create = password -> changeUser(
-                    node,
+                    grant,
                     client,
                     name,
                     once.apply(new AccessChange.CreateUser(
@@ -176,7 +177,7 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
         checked(client, () -> {
             AccessChange alter = SecurityArguments.alteration(request);
             changeUser(
-                    security(),
+                    CurrentCall.grant(),
                     client,
                     request.getUser(),
                     once(request, request.getRequestId()).apply(alter),
@@ -191,14 +192,15 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
         checked(client, () -> {
             String name = SecurityArguments.userOr(caller(), request.getUser());
             UnaryOperator<AccessChange> once = once(request, request.getRequestId());
-            Security node = security();
-            Optional<Password> kept = node.state()
+            Grant grant = CurrentCall.grant();
+            Optional<Password> kept = grant.security()
+                    .state()
                     .user(name)
                     .filter(user -> request.getKeepPrevious())
                     .flatMap(user -> user.passwords().stream().findFirst());
             hashed(client, request.getPassword(), kept, password -> {
                 AccessChange set = new AccessChange.SetPassword(name, password, request.getKeepPrevious());
-                changeUser(node, client, name, once.apply(set), user -> SetPasswordResponse.newBuilder()
+                changeUser(grant, client, name, once.apply(set), user -> SetPasswordResponse.newBuilder()
                         .setUser(toProto(user))
                         .build());
             });
@@ -230,8 +232,9 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
 
     @Override
     public void listUsers(ListUsersRequest request, StreamObserver<ListUsersResponse> client) {
+        Grant grant = CurrentCall.grant();
         answer(client, state -> ListUsersResponse.newBuilder()
-                .addAllUsers(state.users().stream().map(AccessMessages::toProto).toList())
+                .addAllUsers(grant.users().stream().map(AccessMessages::toProto).toList())
                 .build());
     }
 
@@ -244,15 +247,16 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
             String secret = repeatable ? chosen : Token.newText(random);
             Token token = newToken(request, secret);
             AccessChange create = new AccessChange.CreateToken(token);
-            node.change(
-                    repeatable ? new AccessChange.Once(Requests.key(caller(), request), create) : create,
-                    result -> Answers.send(
-                            client,
-                            result.flatMap(created -> stored(node, token)),
-                            stored -> CreateTokenResponse.newBuilder()
-                                    .setToken(toProto(stored))
-                                    .setSecret(secret)
-                                    .build()));
+            CurrentCall.grant()
+                    .change(
+                            repeatable ? new AccessChange.Once(Requests.key(caller(), request), create) : create,
+                            result -> Answers.send(
+                                    client,
+                                    result.flatMap(created -> stored(node, token)),
+                                    stored -> CreateTokenResponse.newBuilder()
+                                            .setToken(toProto(stored))
+                                            .setSecret(secret)
+                                            .build()));
         });
     }
 
@@ -306,8 +310,9 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
         checked(client, () -> {
             String user = request.getUser().isEmpty() ? "" : SecurityArguments.user(request.getUser());
             long now = security().timeMillis();
+            Grant grant = CurrentCall.grant();
             answer(client, state -> ListTokensResponse.newBuilder()
-                    .addAllTokens(state.tokens().stream()
+                    .addAllTokens(grant.tokens().stream()
                             .filter(token -> user.isEmpty() || token.user().equals(user))
                             .filter(token -> !token.isExpiredAt(now))
                             .map(AccessMessages::toProto)
@@ -413,14 +418,16 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     }
 
     private <P> void change(StreamObserver<P> client, AccessChange change, Function<Integer, P> response) {
-        security().change(change, result -> Answers.send(client, result, response));
+        CurrentCall.grant().change(change, result -> Answers.send(client, result, response));
     }
 
     private <P> void changeUser(
-            Security node, StreamObserver<P> client, String name, AccessChange change, Function<User, P> response) {
-        node.change(
+            Grant grant, StreamObserver<P> client, String name, AccessChange change, Function<User, P> response) {
+        grant.change(
                 change,
                 result -> Answers.send(
-                        client, result.flatMap(changed -> node.state().findUser(name)), response));
+                        client,
+                        result.flatMap(changed -> grant.security().state().findUser(name)),
+                        response));
     }
 }
