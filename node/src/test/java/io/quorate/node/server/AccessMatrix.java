@@ -16,6 +16,7 @@ import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.reflection.v1.ServiceResponse;
 import io.quorate.node.testing.Await;
 import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.TopicServiceGrpc;
 import io.quorate.wire.tls.CertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -44,9 +46,26 @@ final class AccessMatrix {
             "OK|NOT?_LEADER|INVALID_ARGUMENT|CORRUPT_BATCH|CHANGE_REFUSED|GROUP_NOT_EMPTY|(TOPIC|UNKNOWN)_\\w+"
                     + "|PRODUCER_FENCED|INVALID_TRANSACTION_STATE");
 
+    /** An auditor gets these without the right to alter the cluster. */
+    private static final Pattern FOR_AUDITORS =
+            Pattern.compile("List(Users|Tokens|Acls|Quotas|Namespaces|Issuers)|DescribeNamespace|CheckAccess");
+
+    /** So does a team's administrator, inside its namespace. */
+    private static final Pattern FOR_TEAMS = Pattern.compile(
+            "List(Users|Tokens|Acls|Namespaces)|(Describe|Alter)Namespace|CheckAccess|(Create|Alter|Delete)User"
+                    + "|SetPassword|SetScramRecord|CreateToken|(Add|Remove)Acls");
+
     private record Row(String name, String needs, String sample) {
         List<String> rights() {
             return needs.contains(" ") ? List.of(needs.split(", ", 0)) : List.of();
+        }
+
+        /** Moves the names of the sample into the namespace "team.". */
+        Row inNamespace() {
+            return new Row(
+                    name,
+                    needs,
+                    sample.replace("other.", "team.").replaceAll("\\b(orders|shop|till|other)\\b", "team.$1"));
         }
     }
 
@@ -59,6 +78,8 @@ final class AccessMatrix {
     private final Map<String, Guest> withoutLogin = new LinkedHashMap<>();
     private final Map<String, Guest> withoutHandshake = new LinkedHashMap<>();
     private final Map<String, Guest> users = new LinkedHashMap<>();
+    private final Guest auditor;
+    private final Guest teamLead;
     private final Guest certified;
     private final Guest distinguished;
     private final Guest distinguishedWithoutRights;
@@ -82,6 +103,13 @@ final class AccessMatrix {
                 .value();
         cluster.admin
                 .ask(SecurityServiceGrpc.getCreateUserMethod(), "{user: 'dn:CN=admin,O=Acme'}")
+                .value();
+        cluster.admin
+                .ask(SecurityServiceGrpc.getCreateUserMethod(), "{user: auditor, auditor: true}")
+                .value();
+        auditor = cluster.token("auditor", 0);
+        teamLead = cluster.team("team.");
+        teamLead.ask(TopicServiceGrpc.getCreateTopicMethod(), "{topic: team.orders}")
                 .value();
         distinguished = cluster.showing("/O=Acme/CN=Zoë 100%");
         distinguishedWithoutRights = cluster.showing("/O=Acme/CN=admin");
@@ -121,7 +149,8 @@ final class AccessMatrix {
         return methods().stream()
                 .map(method -> DynamicTest.dynamicTest(method.getFullMethodName(), () -> {
                     List<Row> own = rowsOf(method.getBareMethodName());
-                    own.forEach(row -> check(row, caller -> caller.send(method, Guest.parse(method, row.sample()))));
+                    own.forEach(row -> checkWithTeam(
+                            row, sent -> caller -> caller.send(method, Guest.parse(method, sent.sample()))));
                     if (method.getType().clientSendsOneMessage()) {
                         otherCases(Guest.parse(method, own.get(0).sample()))
                                 .forEach(request -> check(own.get(0), caller -> caller.send(method, request)));
@@ -158,7 +187,7 @@ final class AccessMatrix {
                 String method = verb.toUpperCase(Locale.ROOT);
                 String name = operation.getAsJsonObject().get("operationId").getAsString();
                 tests.add(DynamicTest.dynamicTest(method + " " + path, () -> rowsOf(name)
-                        .forEach(row -> check(row, overHttp(method, path, row)))));
+                        .forEach(row -> checkWithTeam(row, sent -> overHttp(method, path, sent)))));
             });
         }
         return tests.stream();
@@ -185,6 +214,25 @@ final class AccessMatrix {
         return own;
     }
 
+    private void checkWithTeam(Row row, Function<Row, Request> requestOf) {
+        Row inside = row.inNamespace();
+        boolean delegated = !row.needs().contains("cluster")
+                || FOR_TEAMS.matcher(row.name()).matches();
+        List<Executable> checks = new ArrayList<>();
+        for (Guest lead : row.rights().isEmpty() ? List.<Guest>of() : List.of(teamLead, cluster.direct(teamLead))) {
+            checks.add(expect("team inside", requestOf.apply(inside), lead, servedIf(delegated)));
+            if (!inside.equals(row)) {
+                checks.add(expect("team outside", requestOf.apply(row), lead, DENIED::equals));
+            }
+        }
+        check(row, requestOf.apply(row));
+        Assertions.assertAll(row.toString(), checks);
+    }
+
+    private static Predicate<String> servedIf(boolean entitled) {
+        return entitled ? SERVED.asMatchPredicate() : DENIED::equals;
+    }
+
     /** All callers send at once, because each refusal waits for the metadata leader. */
     private void check(Row row, Request request) {
         List<Executable> checks = new ArrayList<>();
@@ -204,6 +252,10 @@ final class AccessMatrix {
         checks.add(expect("right certificate", request, certified, SERVED.asMatchPredicate()));
         checks.add(expect("right subject", request, distinguished, SERVED.asMatchPredicate()));
         if (!row.rights().isEmpty()) {
+            boolean audits = row.rights().stream().allMatch(right -> right.startsWith("describe "))
+                    || FOR_AUDITORS.matcher(row.name()).matches();
+            checks.add(expect("auditor", request, auditor, servedIf(audits)));
+            checks.add(expect("auditor at the leader", request, cluster.direct(auditor), servedIf(audits)));
             checks.add(expect("subject without rights", request, distinguishedWithoutRights, DENIED::equals));
         }
         Assertions.assertAll(row.toString(), checks);

@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Message;
 import io.quorate.node.testing.Await;
+import io.quorate.v1.Acl;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.ReadResponse;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
@@ -260,6 +262,80 @@ class AccessMatrixTest {
             assertEquals(List.of(), eventsWith(0, secret));
             assertEquals(List.of(), eventsWith(1, secret));
         }
+    }
+
+    @Test
+    @DisplayName("holds a team's administrator to its namespace in gRPC and HTTP, and says and records why")
+    void delegation() {
+        Guest lead = cluster.team("mall.");
+        cluster.user("mall.root", "describe cluster");
+        String rule =
+                "{acls: [{principal: mall.api, operation: ACL_OPERATION_READ, resourceKind: RESOURCE_KIND_TOPIC, prefix: true, name: ";
+        lead.ask(SecurityServiceGrpc.getCreateUserMethod(), "{user: mall.api, password: first-password}")
+                .value();
+        lead.ask(SecurityServiceGrpc.getAddAclsMethod(), rule + "mall.}]}").value();
+        String id = lead.ask(SecurityServiceGrpc.getCreateTokenMethod(), "{user: mall.api}")
+                .value()
+                .getToken()
+                .getId();
+
+        for (Guest caller : List.of(lead, cluster.direct(lead))) {
+            List<Guest.Answer<?>> answers = List.of(
+                    caller.ask(SecurityServiceGrpc.getAddAclsMethod(), rule + "mall}]}"),
+                    caller.ask(SecurityServiceGrpc.getCreateUserMethod(), "{user: mall.boss, administrator: true}"),
+                    caller.ask(SecurityServiceGrpc.getAlterUserMethod(), "{user: mall.api, auditor: true}"),
+                    caller.ask(
+                            SecurityServiceGrpc.getSetPasswordMethod(), "{user: mall.root, password: next-password}"),
+                    caller.ask(SecurityServiceGrpc.getCreateTokenMethod(), "{user: mall.root}"),
+                    caller.ask(SecurityServiceGrpc.getCreateTokenMethod(), "{user: mall.lead}"),
+                    caller.ask(
+                            SecurityServiceGrpc.getSetPasswordMethod(), "{user: mall.lead, password: next-password}"),
+                    caller.ask(NamespaceServiceGrpc.getAlterNamespaceMethod(), "{prefix: mall., limits: {users: 9}}"),
+                    caller.fetch("POST", "/v1/users/mall.root/password", "{\"password\": \"next-password\"}")
+                            .join());
+            answers.forEach(answer -> assertEquals(DENIED, answer.outcome(), answer::toString));
+        }
+        assertTrue(lead.ask(SecurityServiceGrpc.getRevokeTokenMethod(), "{id: '" + id + "'}")
+                .value()
+                .getRevoked());
+        String why = "which has a right on the cluster";
+        Await.until("the refusal is stored with its cause", () -> {
+            assertTrue(lead.ask(SecurityServiceGrpc.getDeleteUserMethod(), "{user: mall.root}")
+                    .text()
+                    .contains(why));
+            return !eventsWith(1, "refused", "DeleteUser", "mall.lead", why).isEmpty();
+        });
+    }
+
+    @Test
+    @DisplayName("shows a team's administrator only its own users, tokens, rules and namespace, and an auditor all")
+    void teamLists() {
+        Guest lead = cluster.team("farm.");
+        cluster.team("hidden.");
+        cluster.user("farm.api", "read topic granted");
+        cluster.deny("farm.api", "read topic hidden.denied");
+        cluster.user("guest", "read topic farm.eggs", "read topic hidden.loans", "describe cluster");
+        admin.ask(SecurityServiceGrpc.getCreateUserMethod(), "{user: inspector, auditor: true}")
+                .value();
+        Guest auditor = cluster.token("inspector", 0);
+
+        for (String list : List.of("users", "tokens", "acls", "namespaces")) {
+            String all = auditor.fetch("GET", "/v1/" + list, "").join().value();
+            String own = lead.fetch("GET", "/v1/" + list, "").join().value();
+            assertTrue(all.contains("hidden.") && own.contains("farm."), all + own);
+            assertFalse(own.contains("hidden.") || own.contains("CLUSTER") || own.contains("\"admin\""), own);
+        }
+        assertEquals(
+                List.of("granted", "farm.eggs"),
+                lead.ask(SecurityServiceGrpc.getListAclsMethod(), "{}").value().getAclsList().stream()
+                        .map(Acl::getName)
+                        .toList());
+        assertEquals(
+                List.of("farm."),
+                lead.ask(SecurityServiceGrpc.getWhoAmIMethod(), "{}").value().getAdministeredNamespacesList());
+        assertEquals(
+                Guest.OK,
+                auditor.ask(LogServiceGrpc.getReadMethod(), "{topic: '@audit'}").outcome());
     }
 
     private static List<String> eventsWith(int partition, String... parts) {

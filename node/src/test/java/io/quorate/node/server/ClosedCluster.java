@@ -12,6 +12,7 @@ import io.quorate.node.testing.Certificates;
 import io.quorate.node.testing.Openssl;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
 import io.quorate.wire.tls.CertifiedKey;
@@ -85,6 +86,11 @@ final class ClosedCluster implements AutoCloseable {
         return new Guest(nodes.channel(node), guest.http(), httpPort(node), guest.authorization());
     }
 
+    /** The same password or token at the registry's leader, which forwards no change. */
+    Guest direct(Guest guest) {
+        return at((follower + 1) % 3 + 1, guest);
+    }
+
     Guest showing(CertifiedKey key) throws GeneralSecurityException {
         return new Guest(
                 certificates.connect(nodes.server(follower).clientPort(), key),
@@ -107,6 +113,16 @@ final class ClosedCluster implements AutoCloseable {
                     .value();
         }
         return token(name, 0);
+    }
+
+    /** Creates a namespace, and its administrator with the name "lead" in it. */
+    Guest team(String prefix) {
+        Guest lead = user(prefix + "lead");
+        admin.ask(
+                        NamespaceServiceGrpc.getCreateNamespaceMethod(),
+                        "{prefix: " + prefix + ", administrators: [" + prefix + "lead]}")
+                .value();
+        return lead;
     }
 
     /** Creates a user who has every right but one. */

@@ -300,11 +300,15 @@ public final class Actions {
     }
 
     public static Action alterNamespace(String prefix) {
-        return on("namespace", prefix, personal("AlterNamespace", caller -> caller.delegation().prefixes().contains(prefix)));
+        return on("namespace", prefix, personal("AlterNamespace", caller -> caller.delegation()
+                .prefixes()
+                .contains(prefix)));
     }
 
     public static Action describeNamespace(String prefix) {
-        return personal("DescribeNamespace", caller -> caller.oversees() || caller.delegation().prefixes().contains(prefix));
+        return personal(
+                "DescribeNamespace",
+                caller -> caller.oversees() || caller.delegation().prefixes().contains(prefix));
     }
 
     public static Action deleteNamespace(String prefix) {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.access;
 
-import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.GroupApi;
@@ -11,6 +10,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.Topology;
 import io.quorate.node.api.TransactionApi;
 import io.quorate.node.api.TransactionDescription;
+import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.Actor;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.access;
 
-import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.GroupDescription;
@@ -11,6 +10,7 @@ import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TransactionDescription;
+import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.Delegation;
 import io.quorate.node.cluster.security.Operation;
@@ -161,7 +161,9 @@ final class VisibleParts {
 
     static List<Namespace> ofNamespaces(List<Namespace> all, Viewer viewer) {
         Delegation team = viewer.caller().delegation();
-        return viewer.caller().oversees() ? all : all.stream().filter(row -> team.coversName(row.prefix())).toList();
+        return viewer.caller().oversees()
+                ? all
+                : all.stream().filter(row -> team.coversName(row.prefix())).toList();
     }
 
     /** Keeps the parts that belong to the caller, or to a user in one of its namespaces. */

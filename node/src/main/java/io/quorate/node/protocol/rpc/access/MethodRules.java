@@ -109,7 +109,9 @@ final class MethodRules {
     private static List<MethodRule<?, ?>> namespaces() {
         return List.of(
                 rule(NamespaceServiceGrpc.getListNamespacesMethod(), Actions.LIST_NAMESPACES),
-                rule(NamespaceServiceGrpc.getDescribeNamespaceMethod(), request -> Actions.describeNamespace(request.getPrefix())),
+                rule(
+                        NamespaceServiceGrpc.getDescribeNamespaceMethod(),
+                        request -> Actions.describeNamespace(request.getPrefix())),
                 rule(
                         NamespaceServiceGrpc.getCreateNamespaceMethod(),
                         request -> Actions.createNamespace(request.getPrefix())),

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.security;
 
-import io.quorate.node.door.access.Grant;
 import static io.quorate.node.protocol.rpc.security.SecurityGrpcService.checked;
 import static io.quorate.node.protocol.rpc.security.SecurityGrpcService.once;
 
@@ -12,6 +11,7 @@ import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.namespace.NamespaceCodec;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.Security;
+import io.quorate.node.door.access.Grant;
 import io.quorate.node.protocol.rpc.Answers;
 import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.v1.AlterNamespaceRequest;
@@ -77,8 +77,7 @@ public final class NamespaceGrpcService extends NamespaceServiceGrpc.NamespaceSe
         node.whenCurrent(() -> Answers.send(
                 client,
                 ListNamespacesResponse.newBuilder()
-                        .addAllNamespaces(
-                                describe(node, grant.namespaces()))
+                        .addAllNamespaces(describe(node, grant.namespaces()))
                         .build()));
     }
 
@@ -87,7 +86,7 @@ public final class NamespaceGrpcService extends NamespaceServiceGrpc.NamespaceSe
         checked(client, () -> {
             AccessChange delete = new AccessChange.DeleteNamespace(NamespaceArguments.prefix(request.getPrefix()));
             CurrentCall.grant()
-.change(
+                    .change(
                             once(request, request.getRequestId()).apply(delete),
                             result -> Answers.send(client, result, rows -> DeleteNamespaceResponse.newBuilder()
                                     .setDeleted(rows > 0)
@@ -101,8 +100,10 @@ public final class NamespaceGrpcService extends NamespaceServiceGrpc.NamespaceSe
             AccessChange change,
             Function<io.quorate.v1.Namespace, P> response) {
         Security node = CurrentCall.grant().security();
-        CurrentCall.grant().change(
-                change, result -> Answers.send(client, result.flatMap(changed -> describe(node, prefix)), response));
+        CurrentCall.grant()
+                .change(
+                        change,
+                        result -> Answers.send(client, result.flatMap(changed -> describe(node, prefix)), response));
     }
 
     private static Result<io.quorate.v1.Namespace> describe(Security node, String prefix) {
