@@ -36,6 +36,7 @@ import io.quorate.cli.read.ReadVerb;
 import io.quorate.cli.read.TailVerb;
 import io.quorate.cli.recover.RecoverVerb;
 import io.quorate.cli.security.AclVerb;
+import io.quorate.cli.security.NamespaceVerb;
 import io.quorate.cli.security.QuotaVerb;
 import io.quorate.cli.security.SecurityVerb;
 import io.quorate.cli.security.TokenVerb;
@@ -140,6 +141,7 @@ final class CommandTree {
         verbs.put("token", TokenVerb::create);
         verbs.put("acl", AclVerb::create);
         verbs.put("quota", QuotaVerb::create);
+        verbs.put("namespace", NamespaceVerb::create);
         verbs.put("context", ContextVerb::create);
         verbs.put("log", LogVerb::create);
         verbs.put("archive", ArchiveVerb::create);

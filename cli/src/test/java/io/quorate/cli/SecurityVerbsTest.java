@@ -227,6 +227,33 @@ class SecurityVerbsTest {
     }
 
     @Test
+    @DisplayName(
+            "a namespace covers the topics that exist, gives defaults, stops at its limit, and leaves its topics behind")
+    void namespace() throws Exception {
+        ok("topic create shop.old");
+        ok("user add shop.lead --no-password");
+        says(2, "write for example \"shop.\"", "namespace create shop");
+        says(2, "there is no user", "namespace create shop. --administrator nobody");
+        says(2, "needs an archive", "namespace create shop. --default remote.storage.enable=true --default tiering=on");
+
+        says(
+                0,
+                "replicas\t1 of 5\n",
+                "namespace create shop. --max-replicas 5 --max-users 1 --administrator shop.lead --default-partitions 3 --default retention.ms=7d");
+
+        says(0, "3 partitions × 1 replica; by default, it is kept for 7 d", "topic create shop.orders");
+        says(5, "would have 7 replicas, the limit is 5", "topic create shop.more");
+        says(5, "would have 2 users, the limit is 1", "user add shop.api");
+        says(5, "neither begins the other", "namespace create shop.eu.");
+        says(0, "\"limits\":{\"replicas\":1},", "namespace alter shop. --max-replicas 1 --max-users 0 -o json");
+        says(0, "shop.\t2\t4 of 1\t", "namespace list");
+        assertEquals("shop.\n", ok("names namespace s"));
+        ok("namespace delete shop.");
+        says(0, "shop.orders", "topic list");
+        says(2, "there is no namespace", "namespace describe shop.");
+    }
+
+    @Test
     @DisplayName("a verb that asks each node waits for the quota of its user")
     void probeWithQuota() throws Exception {
         String dave = newUser("dave");

@@ -250,7 +250,7 @@ class VerbsOnOneNodeTest {
             Ran later = cli().run("topic", "create", "later");
             Ran forEver = cli().run("topic", "create", "for-ever", "--retention", "0");
 
-            assertTrue(later.out().endsWith("; with the cluster's default, it is kept for 7 d\n"), later.out());
+            assertTrue(later.out().endsWith("; by default, it is kept for 7 d\n"), later.out());
             assertTrue(forEver.out().endsWith("1 replica\n"), forEver.out());
             assertTrue(set.out().contains("log.retention.ms\t604800000\tcluster"), set.out());
             assertEquals(

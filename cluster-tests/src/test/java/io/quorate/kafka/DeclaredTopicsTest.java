@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.security.NamespaceAdmin;
+import io.quorate.client.security.NamespaceChange;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
@@ -47,6 +49,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
@@ -145,6 +148,49 @@ class DeclaredTopicsTest {
 
         assertEquals("-1", configOf("replaced").get("retention.ms").value());
         assertEquals("-1", configOf("edited").get("retention.ms").value());
+    }
+
+    @Test
+    @DisplayName(
+            "in a namespace takes its defaults, keeps them when a tool replaces its settings, and is refused beyond its limit")
+    void namespace() throws Exception {
+        cluster.client()
+                .namespaces()
+                .create(
+                        "shop.",
+                        NamespaceChange.NONE
+                                .withLimit(NamespaceAdmin.Limit.REPLICAS, 5)
+                                .withDefaultPartitions(2)
+                                .withDefaultReplicationFactor(1)
+                                .withDefaultSetting("retention.ms", "1h")
+                                .withDefaultSetting("segment.ms", "1m"));
+
+        create(new NewTopic("shop.orders", Optional.empty(), Optional.empty()).configs(Map.of("segment.ms", "5000")));
+        replaceAll("shop.orders", Map.of());
+        try (var producer = new KafkaProducer<>(
+                Map.of("bootstrap.servers", cluster.kafkaAddress()),
+                new ByteArraySerializer(),
+                new ByteArraySerializer())) {
+            assertEquals(2, producer.partitionsFor("shop.asked-for").size());
+        }
+
+        assertEquals(
+                List.of(1, 1),
+                replicasOf("shop.orders").stream().map(List::size).toList());
+        assertEquals(Map.of("segment.ms", "60000"), own(configOf("shop.orders")));
+        assertEquals("3600000", configOf("shop.orders").get("retention.ms").value());
+        List<NewTopic> more = List.of(new NewTopic("shop.more", 2, (short) 1));
+        for (KafkaFuture<Void> refused : List.of(
+                admin.createTopics(more).all(),
+                admin.createTopics(more, new CreateTopicsOptions().validateOnly(true))
+                        .all(),
+                admin.createPartitions(Map.of("shop.orders", NewPartitions.increaseTo(4)))
+                        .all())) {
+            Throwable cause =
+                    assertThrows(ExecutionException.class, refused::get).getCause();
+            assertInstanceOf(PolicyViolationException.class, cause);
+            assertTrue(cause.getMessage().contains("6 replicas, the limit is 5"), cause.getMessage());
+        }
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.namespace.TopicDefaults;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.raft.log.NodeId;
@@ -149,7 +150,16 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
 
     @Override
     public ClusterSettings settingsFor(String topic) {
-        return metadata.registry().access().namespaces().defaultsFor(topic).over(settings());
+        return defaultsFor(topic).over(settings());
+    }
+
+    @Override
+    public TopicSettings.Change withDefaults(String topic, TopicSettings.Change change) {
+        return defaultsFor(topic).forReset(change);
+    }
+
+    private TopicDefaults defaultsFor(String topic) {
+        return metadata.registry().access().namespaces().defaultsFor(topic);
     }
 
     @Override

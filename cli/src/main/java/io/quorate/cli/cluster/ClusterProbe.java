@@ -25,6 +25,8 @@ import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
 import io.quorate.v1.ListGroupsRequest;
 import io.quorate.v1.ListGroupsResponse;
+import io.quorate.v1.ListNamespacesRequest;
+import io.quorate.v1.ListNamespacesResponse;
 import io.quorate.v1.ListPartitionSummariesRequest;
 import io.quorate.v1.ListPartitionSummariesResponse;
 import io.quorate.v1.ListTopicSummariesRequest;
@@ -33,6 +35,8 @@ import io.quorate.v1.ListTransactionsRequest;
 import io.quorate.v1.ListTransactionsResponse;
 import io.quorate.v1.ListUsersRequest;
 import io.quorate.v1.ListUsersResponse;
+import io.quorate.v1.Namespace;
+import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.PartitionSummary;
@@ -289,6 +293,19 @@ public final class ClusterProbe implements AutoCloseable {
             cursor = page.getNextCursor();
         } while (!cursor.isEmpty());
         return sizes;
+    }
+
+    /** As {@link #groups}, for the prefixes of namespaces. */
+    public List<String> namespaces(Collection<String> addresses, Duration patience) {
+        Map<String, ListNamespacesResponse> answers =
+                askEach(addresses, patience, (stub, result) -> NamespaceServiceGrpc.newStub(stub.getChannel())
+                        .withDeadline(stub.getCallOptions().getDeadline())
+                        .listNamespaces(ListNamespacesRequest.getDefaultInstance(), result));
+        return answers.values().stream()
+                .limit(1)
+                .flatMap(answer -> answer.getNamespacesList().stream())
+                .map(Namespace::getPrefix)
+                .toList();
     }
 
     /** As {@link #groups}, for users. */

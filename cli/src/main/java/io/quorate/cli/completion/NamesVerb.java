@@ -24,7 +24,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "names",
         hidden = true,
-        header = "Print the topics, partitions, nodes, groups, transactions, users or contexts that begin with a text.")
+        header =
+                "Print the topics, partitions, nodes, groups, transactions, namespaces, users or contexts that begin with a text.")
 public final class NamesVerb extends ClientVerb {
     /** The time limit if nodes hang. On a busy machine even the first call of a JVM takes more than a second. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -35,6 +36,7 @@ public final class NamesVerb extends ClientVerb {
         NODE,
         GROUP,
         TRANSACTION,
+        NAMESPACE,
         USER,
         CONTEXT
     }
@@ -73,6 +75,9 @@ public final class NamesVerb extends ClientVerb {
     private Stream<String> names(ClusterProbe probe) {
         if (kind == Kind.USER) {
             return probe.users(bootstrap().addresses(), PATIENCE).stream();
+        }
+        if (kind == Kind.NAMESPACE) {
+            return probe.namespaces(bootstrap().addresses(), PATIENCE).stream();
         }
         if (kind == Kind.GROUP) {
             return harmless(probe.groups(bootstrap().addresses(), PATIENCE));

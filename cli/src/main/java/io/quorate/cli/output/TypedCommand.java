@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 public final class TypedCommand {
     private static final Pattern COMMAND = Pattern.compile(
             "(?<![\\w/.-])quorate (?=(server|dev|append|read|tail|bench|topic|cluster|node|rebalance|log"
-                    + "|user|token|acl|quota|context|security|cert"
+                    + "|user|token|acl|quota|namespace|context|security|cert"
                     + "|group|explain|events|health|version|completion|help|--help)\\b)");
 
     private TypedCommand() {}

@@ -9,6 +9,7 @@ import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,16 +24,15 @@ final class CreateVerb extends ClientVerb {
     @Option(
             names = {"-p", "--partitions"},
             paramLabel = "N",
-            defaultValue = "1",
-            description = "1 to 1000. Default: ${DEFAULT-VALUE}.")
-    private int partitions;
+            description = "1 to 1000. Default: that of the namespace, or 1.")
+    private @Nullable Integer askedPartitions;
 
     @Option(
             names = {"-r", "--replicas", "--replication-factor"},
             paramLabel = "N",
             defaultValue = "0",
             description =
-                    "Copies of each partition, rounded up to an odd number. Default: 3, or all nodes if there are fewer.")
+                    "Copies of each partition, rounded up to an odd number. Default: that of the namespace, or 3, or all nodes if there are fewer.")
     private int replicas;
 
     @Option(names = "--if-missing", description = "Exit with 0 when the topic is already there.")
@@ -55,7 +55,8 @@ final class CreateVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        if (partitions < 1) {
+        int partitions = askedPartitions == null ? 0 : askedPartitions;
+        if (askedPartitions != null && partitions < 1) {
             throw CliException.usage("--partitions " + partitions + " is not 1 to 1000", "leave it out for one");
         }
         settings.checkUnits(terminal());

@@ -174,7 +174,7 @@ final class TopicOutput {
         TopicSettings settings = settingsOf(topic);
         return settings.uses(TopicSetting.INHERITED_RETENTION_MS)
                         || settings.uses(TopicSetting.INHERITED_RETENTION_BYTES)
-                ? "; with the cluster's default, it is " + retention(topic)
+                ? "; by default, it is " + retention(topic)
                 : "";
     }
 

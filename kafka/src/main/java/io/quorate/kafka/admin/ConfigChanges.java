@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -143,7 +144,7 @@ record ConfigChanges(Protocol.Host host) {
                     .flatMap(topic -> part.edits()
                             .ofTopic(topic.settings())
                             .map(values -> TopicConfigs.completed(
-                                    topology, topic.settings(), new TopicSettings.Change(values)))
+                                    topology, topic.settings(), withDefaults(topology, topic, values)))
                             .flatMap(change -> planTopic(grant, topology, topic, change, validateOnly)));
         }
         if (resource.type() != ConfigResource.BROKER) {
@@ -160,6 +161,14 @@ record ConfigChanges(Protocol.Host host) {
                                                 .addAllSettings(SettingsCodec.encode(values))
                                                 .setDryRun(validateOnly))
                                         .build()));
+    }
+
+    /** Tools reset each setting that they have not declared. For them, the namespace's default is the broker's. */
+    private static TopicSettings.Change withDefaults(Topology topology, TopicView topic, Map<String, String> values) {
+        Map<String, String> all = new TreeMap<>(topology.withDefaults(topic.name(), new TopicSettings.Change(values))
+                .values());
+        all.entrySet().removeAll(topic.settings().given().entrySet());
+        return new TopicSettings.Change(all);
     }
 
     private Result<Call> planTopic(

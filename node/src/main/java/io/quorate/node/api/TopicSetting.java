@@ -323,7 +323,8 @@ public record TopicSetting<T>(
                 0L,
                 Right.ALTER,
                 Feature.DECLARED_TOPICS,
-                "The cluster's `log." + limit.name + "` when the topic was created. It applies until `" + limit.name
+                "The namespace's default, or else the cluster's `log." + limit.name
+                        + "`, when the topic was created. It applies until `" + limit.name
                         + "` is changed, or `cleanup.policy` loses `delete`.");
     }
 

@@ -331,11 +331,11 @@ public final class SecurityCalls implements SecurityAdmin {
         }
     }
 
-    private <Q, R> R ask(String what, MethodDescriptor<Q, R> method, Q request) {
+    <Q, R> R ask(String what, MethodDescriptor<Q, R> method, Q request) {
         return await(what, () -> MetadataRoute.ask(cluster, what, method, request));
     }
 
-    private <Q extends Message, R> R change(String what, MethodDescriptor<Q, R> method, Q request) {
+    <Q extends Message, R> R change(String what, MethodDescriptor<Q, R> method, Q request) {
         return await(what, () -> MetadataRoute.change(cluster, what, method, withNewId(request)));
     }
 
@@ -356,7 +356,7 @@ public final class SecurityCalls implements SecurityAdmin {
             return cluster.loop().await(call.get());
         } catch (QuorateException e) {
             if (e.metadata().containsKey(Failure.UNIMPLEMENTED)) {
-                throw Failure.refusal("FEATURE_NOT_ENABLED", "the node's release has no users; upgrade all nodes")
+                throw Failure.refusal("FEATURE_NOT_ENABLED", "the node's release lacks this call; upgrade all nodes")
                         .toException(what, Outcome.NOT_APPLIED);
             }
             throw e;

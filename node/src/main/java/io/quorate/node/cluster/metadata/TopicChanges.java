@@ -328,10 +328,8 @@ public final class TopicChanges {
             answer.accept(new Outcome.Refused(PartitionRefusals.unknownTopic(topic)));
             return;
         }
-        TopicSettings.Change settings = withListed(
-                defaultsFor(topic).forReset(asked),
-                replicationFactor,
-                existing.get().settings());
+        TopicSettings.Change settings =
+                withListed(asked, replicationFactor, existing.get().settings());
         Optional<Refusal> refusal = whyNotAltered(existing.get(), settings, partitions, replicationFactor, assignments);
         if (refusal.isPresent()) {
             answer.accept(new Outcome.Refused(refusal.get()));

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.security;
 
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.raft.log.Payload;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -53,6 +57,17 @@ public final class AccessChanges {
 
     public static AccessChange token(String id, String user, long created, long expires) {
         return new AccessChange.CreateToken(new Token(id, user, Payload.utf8("h"), created, expires, "ci", ""));
+    }
+
+    public static Namespace.Edit limits(String prefix, Map<Limit, Long> limits, String... administrators) {
+        return new Namespace.Edit(
+                prefix,
+                limits,
+                OptionalInt.empty(),
+                OptionalInt.empty(),
+                TopicSettings.Change.NONE,
+                List.of(administrators),
+                List.of());
     }
 
     /** A negative limit stays as it is. */

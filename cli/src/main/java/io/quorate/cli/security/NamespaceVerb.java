@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.security;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.LongSizes;
+import io.quorate.cli.base.Verb;
+import io.quorate.cli.output.Json;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.security.NamespaceAdmin;
+import io.quorate.client.security.NamespaceAdmin.Limit;
+import io.quorate.client.security.NamespaceAdmin.NamespaceInfo;
+import io.quorate.client.security.NamespaceChange;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "namespace",
+        header = "Give teams a prefix of names, with limits, defaults and administrators.",
+        synopsisSubcommandLabel = "VERB")
+public final class NamespaceVerb extends Verb {
+    private NamespaceVerb(CliContext context) {
+        super(context);
+    }
+
+    public static CommandLine create(CliContext context) {
+        return new CommandLine(new NamespaceVerb(context))
+                .addSubcommand(new CreateVerb(context))
+                .addSubcommand(new AlterVerb(context))
+                .addSubcommand(new DescribeVerb(context))
+                .addSubcommand(new ListVerb(context))
+                .addSubcommand(new DeleteVerb(context));
+    }
+
+    @Override
+    public Integer call() {
+        throw CliException.usage("no verb given", "quorate namespace --help lists them");
+    }
+
+    private abstract static class RowVerb extends AdminVerb {
+        RowVerb(CliContext context) {
+            super(context);
+        }
+
+        final int show(Function<NamespaceAdmin, NamespaceInfo> call) {
+            try (QuorateClient client = connect()) {
+                NamespaceInfo row = call.apply(client.namespaces());
+                output.print(terminal(), NamespaceOutput.details(row), NamespaceOutput.json(row));
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    private abstract static class ChangeVerb extends RowVerb {
+        NamespaceChange change = NamespaceChange.NONE;
+
+        @Option(
+                names = "--default",
+                paramLabel = "NAME=VALUE",
+                description = "A setting for new topics, such as retention.ms=7d; NAME= removes it. Repeatable.")
+        private Map<String, String> settings = new LinkedHashMap<>();
+
+        @Option(
+                names = "--administrator",
+                paramLabel = "USER",
+                description = "A user or role that manages the namespace. Repeatable.")
+        private List<String> administrators = new ArrayList<>();
+
+        ChangeVerb(CliContext context) {
+            super(context);
+        }
+
+        @Option(
+                names = "--max-replicas",
+                paramLabel = "N",
+                description = "The partitions of all its topics, each counted with its replicas.")
+        private void replicas(long most) {
+            limit(Limit.REPLICAS, most);
+        }
+
+        @Option(
+                names = "--max-stored-bytes",
+                paramLabel = "SIZE",
+                converter = LongSizes.class,
+                description =
+                        "On the disks of all replicas, for example 500GiB; the archive does not count. Appends under way may pass it.")
+        private void storedBytes(long most) {
+            limit(Limit.STORED_BYTES, most);
+        }
+
+        @Option(
+                names = "--max-groups",
+                paramLabel = "N",
+                description = "Consumer groups. Requests under way may pass this limit and the next two.")
+        private void groups(long most) {
+            limit(Limit.GROUPS, most);
+        }
+
+        @Option(names = "--max-offsets", paramLabel = "N", description = "The committed offsets of all its groups.")
+        private void offsets(long most) {
+            limit(Limit.OFFSETS, most);
+        }
+
+        @Option(names = "--max-transactional-ids", paramLabel = "N", description = "Transactional ids.")
+        private void transactionalIds(long most) {
+            limit(Limit.TRANSACTIONAL_IDS, most);
+        }
+
+        @Option(names = "--max-users", paramLabel = "N", description = "Users whose names begin with the prefix.")
+        private void users(long most) {
+            limit(Limit.USERS, most);
+        }
+
+        @Option(names = "--max-tokens", paramLabel = "N", description = "The valid tokens of these users.")
+        private void tokens(long most) {
+            limit(Limit.TOKENS, most);
+        }
+
+        @Option(names = "--max-rules", paramLabel = "N", description = "Rules about its names, for any user.")
+        private void rules(long most) {
+            limit(Limit.RULES, most);
+        }
+
+        @Option(names = "--default-partitions", paramLabel = "N", description = "For new topics.")
+        private void partitions(int count) {
+            change = change.withDefaultPartitions(count);
+        }
+
+        @Option(names = "--default-replicas", paramLabel = "N", description = "For new topics.")
+        private void replicationFactor(int count) {
+            change = change.withDefaultReplicationFactor(count);
+        }
+
+        private void limit(Limit limit, long most) {
+            change = change.withLimit(limit, most);
+        }
+
+        final NamespaceChange named() {
+            settings.forEach((name, value) -> change = change.withDefaultSetting(name, value));
+            administrators.forEach(name -> change = change.withAdministrator(name));
+            return change;
+        }
+    }
+
+    @Command(
+            name = "create",
+            header = "Create a namespace.",
+            description =
+                    "It covers the topics, groups, transactional ids and users that begin with the prefix, also those that exist. Limits hold for the whole cluster.")
+    private static final class CreateVerb extends ChangeVerb {
+        @Parameters(paramLabel = "PREFIX", description = "Such as shop. with the dot; it may also end in - or _.")
+        private String prefix = "";
+
+        CreateVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            return show(namespaces -> namespaces.create(prefix, named()));
+        }
+    }
+
+    @Command(
+            name = "alter",
+            header = "Change the limits, defaults or administrators of a namespace.",
+            description =
+                    "0 removes a limit or default. A lower limit deletes nothing, and existing topics keep their settings.")
+    private static final class AlterVerb extends ChangeVerb {
+        @Parameters(paramLabel = "NAMESPACE", description = "Its prefix.")
+        private String prefix = "";
+
+        @Option(names = "--remove-administrator", paramLabel = "USER", description = "Repeatable.")
+        private List<String> removed = new ArrayList<>();
+
+        AlterVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            removed.forEach(name -> change = change.withoutAdministrator(name));
+            NamespaceChange all = named();
+            if (all.equals(NamespaceChange.NONE)) {
+                throw CliException.usage("nothing to change", "for example --max-replicas 90");
+            }
+            return show(namespaces -> namespaces.alter(prefix, all));
+        }
+    }
+
+    @Command(name = "describe", header = "Show the limits, usage, defaults and administrators of a namespace.")
+    private static final class DescribeVerb extends RowVerb {
+        @Parameters(paramLabel = "NAMESPACE", description = "Its prefix.")
+        private String prefix = "";
+
+        DescribeVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            return show(namespaces -> namespaces.describe(prefix));
+        }
+    }
+
+    @Command(name = "list", aliases = "ls", header = "List the namespaces with their usage.")
+    private static final class ListVerb extends AdminVerb {
+        ListVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            try (QuorateClient client = connect()) {
+                return list("namespaces", client.namespaces().list(), NamespaceOutput::table, NamespaceOutput::json);
+            }
+        }
+    }
+
+    @Command(
+            name = "delete",
+            aliases = "rm",
+            header = "Delete a namespace, and keep its topics, groups, users and rules.")
+    private static final class DeleteVerb extends AdminVerb {
+        @Parameters(paramLabel = "NAMESPACE", description = "Its prefix.")
+        private String prefix = "";
+
+        DeleteVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            try (QuorateClient client = connectToDestroy()) {
+                if (!client.namespaces().delete(prefix)) {
+                    throw notFound(
+                            "UNKNOWN_NAMESPACE",
+                            "there is no namespace " + prefix,
+                            "quorate namespace list shows them");
+                }
+            }
+            return report(
+                    "deleted namespace " + prefix + "; its topics, groups, users and rules stay",
+                    Json.object("deleted", prefix));
+        }
+    }
+}
