@@ -22,6 +22,7 @@ import io.grpc.Status;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
+import io.quorate.v1.IssuerServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.SearchServiceGrpc;
@@ -169,6 +170,7 @@ class GrpcListsTest {
                         NamespaceServiceGrpc.getServiceDescriptor(),
                         ClusterServiceGrpc.getServiceDescriptor(),
                         SecurityServiceGrpc.getServiceDescriptor(),
+                        IssuerServiceGrpc.getServiceDescriptor(),
                         InspectionServiceGrpc.getServiceDescriptor())
                 .flatMap(service -> service.getMethods().stream())
                 .flatMap(method -> pathsIn(prototypeOf(method).getDescriptorForType(), List.of())

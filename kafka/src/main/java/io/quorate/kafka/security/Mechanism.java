@@ -60,9 +60,10 @@ enum Mechanism {
 
     private static Credentials bearer(String message) {
         Matcher pair = BEARER.matcher(message);
-        return pair.find() && Token.idOf(pair.group(1)).isPresent()
-                ? new Credentials.Bearer(pair.group(1))
+        Credentials.Bearer shown = new Credentials.Bearer(pair.find() ? pair.group(1) : "");
+        return shown.isOfIssuer() || Token.idOf(shown.token()).isPresent()
+                ? shown
                 : new Credentials.Unusable(
-                        "OAUTHBEARER needs a token from 'quorate token create'; tokens of other issuers are not accepted");
+                        "OAUTHBEARER needs a token from 'quorate token create', or a JWT of an issuer");
     }
 }

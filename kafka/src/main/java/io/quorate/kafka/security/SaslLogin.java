@@ -186,7 +186,7 @@ final class SaslLogin {
         return connection
                 .caller()
                 .flatMap(Caller::login)
-                .filter(login -> login.kind() == Login.Kind.TOKEN)
+                .filter(login -> login.kind() == Login.Kind.TOKEN || login.kind() == Login.Kind.ISSUER)
                 .map(login -> login.expiresMillis() - connection.door().timeMillis())
                 .map(left -> Math.max(1, Math.min(MAX_LIFETIME_MILLIS, left)))
                 .orElse(0L);

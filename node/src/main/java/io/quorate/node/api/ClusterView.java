@@ -298,10 +298,22 @@ public record ClusterView(
             long revision,
             long auditWaiting,
             long auditDropped,
+            List<IssuerView> issuers,
             List<String> warnings) {
         public static final SecurityView OPEN_ON_LOOPBACK = new SecurityView(
-                Optional.of(SecurityMode.OFF), PortsView.PLAIN_ON_LOOPBACK, false, false, 0, 0, 0, List.of());
+                Optional.of(SecurityMode.OFF),
+                PortsView.PLAIN_ON_LOOPBACK,
+                false,
+                false,
+                0,
+                0,
+                0,
+                List.of(),
+                List.of());
     }
+
+    /** @param failing whether the latest fetch of its keys has failed */
+    public record IssuerView(String name, int keys, boolean failing) {}
 
     public enum SpaceLevel {
         PLENTY,

@@ -62,7 +62,7 @@ public final class Door {
 
     /**
      * @param node is asked for each request, and only after {@link #open}
-     * @param hashing a worker for the hashes of passwords
+     * @param hashing a worker for the hashes of passwords and the signatures of tokens
      * @param decoding a worker for the reads whose batches must be decoded; it runs one task at a time
      * @param random fills an array with bytes that nobody can guess
      * @param maxInflightBytes the node's limit of unanswered appends, which the users share
@@ -103,7 +103,7 @@ public final class Door {
                 node,
                 loop,
                 new Authenticator(cluster, commonNames, security, loop, hashing, random),
-                new Quotas(loop, user -> security.state().quotaOf(user), maxInflightBytes));
+                new Quotas(loop, actor -> security.state().quotaOf(actor), maxInflightBytes));
         callers.start();
     }
 

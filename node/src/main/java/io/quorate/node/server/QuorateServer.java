@@ -26,6 +26,7 @@ import io.quorate.node.protocol.rpc.TopicGrpcService;
 import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.protocol.rpc.group.GroupGrpcService;
 import io.quorate.node.protocol.rpc.log.LogGrpcService;
+import io.quorate.node.protocol.rpc.security.IssuerGrpcService;
 import io.quorate.node.protocol.rpc.security.NamespaceGrpcService;
 import io.quorate.node.protocol.rpc.security.SecurityGrpcService;
 import io.quorate.node.protocol.rpc.transaction.TransactionGrpcService;
@@ -300,6 +301,7 @@ public final class QuorateServer implements AutoCloseable {
                 inspection.service(),
                 new TopicGrpcService(),
                 new TransactionGrpcService(),
+                new IssuerGrpcService(settings.clusterId()),
                 new NamespaceGrpcService(),
                 new SecurityGrpcService(options.auth().maxTokenLifetime(), loop, workers.login(), random::nextBytes),
                 new ClusterGrpcService(ServerVersion.current(), ServerVersion.commit()));

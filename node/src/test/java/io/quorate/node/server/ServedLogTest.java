@@ -242,6 +242,7 @@ class ServedLogTest {
                         "quorate.v1.NamespaceService",
                         "quorate.v1.SearchService",
                         "quorate.v1.SecurityService",
+                        "quorate.v1.IssuerService",
                         "quorate.v1.TopicService",
                         "quorate.v1.TransactionService"),
                 answer.get().getListServicesResponse().getServiceList().stream()

@@ -30,6 +30,7 @@ public final class FakeSecurity implements Security {
     public static final int MAX_UNREAD_BYTES = 4 << 20;
 
     public final List<AuditEvent> audited = new ArrayList<>();
+    public final List<String> askedForKeys = new ArrayList<>();
     public int featureLevel = Feature.HIGHEST_LEVEL;
     public long nowMillis = 1_000_000;
     public Optional<Refusal> unknown = Optional.empty();
@@ -106,6 +107,12 @@ public final class FakeSecurity implements Security {
             delayed.clear();
             then.run();
         });
+    }
+
+    @Override
+    public void whenKeysAreCurrent(String issuer, Runnable then) {
+        askedForKeys.add(issuer);
+        whenCurrent(then);
     }
 
     @Override

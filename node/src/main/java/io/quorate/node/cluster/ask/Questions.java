@@ -101,9 +101,14 @@ public final class Questions {
 
     /** Asks the leader of a group, which may be this node. */
     public <T> void askLeader(GroupName group, Question<T> question, Consumer<Result<T>> answer) {
+        askLeader(group, question, 0, answer);
+    }
+
+    /** @param workMillis see {@link #ask} */
+    public <T> void askLeader(GroupName group, Question<T> question, long workMillis, Consumer<Result<T>> answer) {
         leaders.apply(group)
                 .ifPresentOrElse(
-                        leader -> ask(leader, question, 0, asLeaderOf(group, answer)),
+                        leader -> ask(leader, question, workMillis, asLeaderOf(group, answer)),
                         () -> answer.accept(noLeader(group)));
     }
 

@@ -62,7 +62,8 @@ final class AccessConditions {
                         switch (feature) {
                             case KAFKA_RULES -> "rules with Kafka's operations, resources or names";
                             case AUDITORS -> "auditors";
-                            case FOREIGN_NAMES -> "users with distinguished names";
+                            case FOREIGN_NAMES -> "users with distinguished names or of issuers";
+                            case ISSUERS -> "issuers";
                             case NAMESPACES -> "namespaces";
                             default -> "passwords for SCRAM";
                         }))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.security;
 
+import io.quorate.internal.v1.IssuerCommand;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.Namespace;
@@ -38,6 +39,7 @@ public sealed interface AccessChange {
         ALTER_NAMESPACE,
         DELETE_NAMESPACE,
         SET_FULL,
+        OF_ISSUER,
         SET_SCRAM,
         SET_SECRET
     }
@@ -58,6 +60,7 @@ public sealed interface AccessChange {
             }
             case ALTER_USER -> ((AlterUser) change).auditor().isPresent() ? Feature.AUDITORS : Feature.SECURITY;
             case SET_PASSWORD -> featureOf(Optional.of(((SetPassword) change).password()));
+            case OF_ISSUER -> Feature.ISSUERS;
             case SET_SCRAM, SET_SECRET -> Feature.SCRAM_LOGINS;
             case DELEGATED, CREATE_NAMESPACE, ALTER_NAMESPACE, DELETE_NAMESPACE, SET_FULL -> Feature.NAMESPACES;
             case ADD_RULES -> featureOf(((AddRules) change).rules());
@@ -238,6 +241,13 @@ public sealed interface AccessChange {
         @Override
         public String toString() {
             return "SetSecret";
+        }
+    }
+
+    record OfIssuer(IssuerCommand command) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.OF_ISSUER;
         }
     }
 

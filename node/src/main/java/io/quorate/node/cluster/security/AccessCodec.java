@@ -7,6 +7,7 @@ import static io.quorate.node.cluster.security.AccessMessages.toProto;
 import com.google.protobuf.ByteString;
 import io.quorate.internal.v1.AccessCommand;
 import io.quorate.internal.v1.BootstrapCommand;
+import io.quorate.internal.v1.IssuerCommand;
 import io.quorate.internal.v1.SetPasswordCommand;
 import io.quorate.internal.v1.SetScramCommand;
 import io.quorate.internal.v1.StoredAccess;
@@ -16,6 +17,7 @@ import io.quorate.internal.v1.StoredToken;
 import io.quorate.internal.v1.StoredUser;
 import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.NamespaceCodec;
+import io.quorate.node.cluster.security.issuer.Issuer;
 import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,6 +72,7 @@ public final class AccessCodec {
                 set.record().ifPresent(record -> message.setRecord(encode(record)));
                 yield command.setSetScram(message);
             }
+            case OF_ISSUER -> command.setIssuer(((AccessChange.OfIssuer) change).command());
             case SET_SECRET -> command.setSetSecret(encode(((AccessChange.SetSecret) change).secret()));
             case DELETE_USER -> command.setDeleteUser(((AccessChange.DeleteUser) change).user());
             case CREATE_TOKEN -> command.setCreateToken(encode(((AccessChange.CreateToken) change).token()));
@@ -131,6 +134,12 @@ public final class AccessCodec {
                         set.getSha512() ? Scram.Hash.SHA_512 : Scram.Hash.SHA_256,
                         set.hasRecord() ? Optional.of(decode(set.getRecord())) : Optional.empty());
             }
+            case ISSUER -> {
+                if (command.getIssuer().getCommandCase() == IssuerCommand.CommandCase.COMMAND_NOT_SET) {
+                    throw unknown();
+                }
+                yield new AccessChange.OfIssuer(command.getIssuer());
+            }
             case SET_SECRET -> new AccessChange.SetSecret(decode(command.getSetSecret()));
             case DELETE_USER -> new AccessChange.DeleteUser(command.getDeleteUser());
             case CREATE_TOKEN -> new AccessChange.CreateToken(decode(command.getCreateToken()));
@@ -146,10 +155,13 @@ public final class AccessCodec {
                 new AccessChange.SetFull(
                         command.getSetFull().getPrefix(),
                         NamespaceCodec.decode(command.getSetFull()).reached());
-            case COMMAND_NOT_SET ->
-                throw new IllegalArgumentException(
-                        "a change of users or rights that this release does not know; a newer one wrote it");
+            case COMMAND_NOT_SET -> throw unknown();
         };
+    }
+
+    private static IllegalArgumentException unknown() {
+        return new IllegalArgumentException(
+                "a change of users or rights that this release does not know; a newer one wrote it");
     }
 
     public static StoredAccess encode(AccessState.Image image) {
@@ -164,6 +176,7 @@ public final class AccessCodec {
         image.quotas().forEach((principal, quota) -> stored.addQuotas(toProto(principal, quota)));
         image.requests()
                 .forEach(done -> stored.addRequestsBuilder().setKey(done.key()).setThings(done.things()));
+        image.issuers().forEach(issuer -> stored.addIssuers(issuer.stored()));
         image.secret().ifPresent(secret -> stored.setSecret(encode(secret)));
         return stored.build();
     }
@@ -182,6 +195,7 @@ public final class AccessCodec {
                 decode(stored.getRules()),
                 quotas,
                 stored.getNamespacesList().stream().map(NamespaceCodec::decode).toList(),
+                stored.getIssuersList().stream().map(Issuer::new).toList(),
                 stored.getRequestsList().stream()
                         .map(done -> new AccessState.Done(done.getKey(), done.getThings()))
                         .toList(),

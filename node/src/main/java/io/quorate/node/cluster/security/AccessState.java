@@ -7,6 +7,8 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.namespace.NamespaceTable;
+import io.quorate.node.cluster.security.issuer.Issuer;
+import io.quorate.node.cluster.security.issuer.IssuerTable;
 import io.quorate.raft.log.Payload;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,6 +38,7 @@ public final class AccessState {
             List<Rule> rules,
             SortedMap<String, Quota> quotas,
             List<Namespace> namespaces,
+            List<Issuer> issuers,
             List<Done> requests,
             Optional<Payload> secret) {}
 
@@ -47,6 +50,7 @@ public final class AccessState {
     private final RuleTable rules = new RuleTable();
     private final NamespaceTable namespaces = new NamespaceTable();
     private final AccessShares shares = new AccessShares(namespaces, users, tokens, rules);
+    private final IssuerTable issuers = new IssuerTable();
     private final SortedMap<String, Quota> quotas = new TreeMap<>();
 
     /** By key, the oldest first. */
@@ -70,6 +74,7 @@ public final class AccessState {
         image.rules().forEach(rules::add);
         quotas.putAll(image.quotas());
         image.namespaces().forEach(namespaces::restore);
+        image.issuers().forEach(issuers::restore);
         image.requests().forEach(done -> requests.put(done.key(), done));
     }
 
@@ -83,6 +88,7 @@ public final class AccessState {
                 rules(),
                 quotas(),
                 List.copyOf(namespaces.all()),
+                issuers.all(),
                 List.copyOf(requests.values()),
                 secret);
     }
@@ -152,16 +158,29 @@ public final class AccessState {
         return namespaces;
     }
 
+    /** Returns the live table, for reading. */
+    public IssuerTable issuers() {
+        return issuers;
+    }
+
     /** Returns a copy of the quotas as they were set, by principal. */
     public SortedMap<String, Quota> quotas() {
         return new TreeMap<>(quotas);
     }
 
-    /** Returns the limits that apply to a user. Administrators are free of the default, so that they can correct it. */
-    public Quota quotaOf(String name) {
-        Quota own = quotas.getOrDefault(name, Quota.NONE);
-        boolean hasDefault = user(name).filter(user -> !user.administrator()).isPresent();
-        return hasDefault ? own.or(quotas.getOrDefault(User.EVERY, Quota.NONE)) : own;
+    /**
+     * Returns the limits that apply to a user: its own, or else the highest of its roles, or else the default.
+     * Administrators are free of the default, so that they can correct it.
+     */
+    public Quota quotaOf(Actor actor) {
+        Quota ofRoles = Quota.NONE;
+        boolean administrator = user(actor.user()).filter(User::administrator).isPresent();
+        for (User row : actor.roles().isEmpty() ? List.<User>of() : rowsOf(actor)) {
+            ofRoles = ofRoles.max(quotas.getOrDefault(row.name(), Quota.NONE));
+            administrator |= row.administrator();
+        }
+        Quota own = quotas.getOrDefault(actor.user(), Quota.NONE).or(ofRoles);
+        return administrator ? own : own.or(quotas.getOrDefault(User.EVERY, Quota.NONE));
     }
 
     /** Decides for a user without roles. */
@@ -280,6 +299,7 @@ public final class AccessState {
                         .flatMap(
                                 user -> set.applyTo(user).equals(user) ? changed(0) : replace(user, set.applyTo(user)));
             }
+            case OF_ISSUER -> issuers.apply(((AccessChange.OfIssuer) change).command(), revision + 1);
             case SET_SECRET -> {
                 // A snapshot of revision 0 could not keep it. No decision depends on it, so the revision stays.
                 if (secret.isEmpty() && hasHadUser()) {

@@ -14,4 +14,12 @@ public record Quota(long writeBytesPerSecond, long readBytesPerSecond, long requ
                 requestsPerSecond != 0 ? requestsPerSecond : defaults.requestsPerSecond,
                 connections != 0 ? connections : defaults.connections);
     }
+
+    Quota max(Quota other) {
+        return new Quota(
+                Math.max(writeBytesPerSecond, other.writeBytesPerSecond),
+                Math.max(readBytesPerSecond, other.readBytesPerSecond),
+                Math.max(requestsPerSecond, other.requestsPerSecond),
+                Math.max(connections, other.connections));
+    }
 }

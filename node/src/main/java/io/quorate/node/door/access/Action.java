@@ -17,7 +17,9 @@ public final class Action {
         USERS,
 
         /** Even on a node that cannot confirm that its rights are current. Operators need these actions then. */
-        USERS_DURING_OUTAGE
+        USERS_DURING_OUTAGE,
+        /** Also without a login, and during an outage. */
+        EVERYBODY
     }
 
     /**
@@ -91,6 +93,10 @@ public final class Action {
 
     Action duringOutage() {
         return with(new Kind(kind.name(), kind.charge(), Audience.USERS_DURING_OUTAGE, kind.lasts()));
+    }
+
+    Action forEverybody() {
+        return with(new Kind(kind.name(), Charge.NOTHING, Audience.EVERYBODY, kind.lasts()));
     }
 
     Action audited(Function<Caller, String> objectOf) {

@@ -105,6 +105,11 @@ public final class Actions {
     public static final Action SET_QUOTA = onCluster(administrative("SetQuota")).charged(Charge.NOTHING);
     public static final Action LIST_QUOTAS = overseeing("ListQuotas");
 
+    public static final Action LIST_ISSUERS = overseeing("ListIssuers");
+
+    /** People must learn where they log in. */
+    public static final Action LIST_LOGIN_ISSUERS = anyUser("ListLoginIssuers").forEverybody();
+
     /** Needs a login, because strangers must not hold streams open. */
     public static final Action WATCH_HEALTH =
             anyUser("Watch").charged(Charge.NOTHING).lasting().duringOutage();
@@ -345,7 +350,9 @@ public final class Actions {
                 user,
                 personal(
                         "CreateToken",
-                        caller -> isSelf(user, caller) ? !caller.hasShown(Login.Kind.TOKEN) : isOfTeam(user, caller)));
+                        caller -> isSelf(user, caller)
+                                ? !caller.hasShown(Login.Kind.TOKEN) && !caller.hasShown(Login.Kind.ISSUER)
+                                : isOfTeam(user, caller)));
     }
 
     public static Action revokeToken(String id) {
@@ -389,6 +396,10 @@ public final class Actions {
 
     private static boolean maySeeLists(Caller caller) {
         return caller.oversees() || !caller.delegation().prefixes().isEmpty();
+    }
+
+    public static Action changeIssuer(String method, String issuer) {
+        return on("issuer", issuer, administrative(method));
     }
 
     private static boolean isSelf(String user, Caller caller) {

@@ -121,7 +121,7 @@ public final class Caller {
         this.identity = identity;
         this.opening = opening;
         this.listener = listener;
-        this.tenant = identity instanceof Login login ? all.quotas.accountOf(login.user()) : Tenant.ANONYMOUS;
+        this.tenant = identity instanceof Login login ? all.quotas.accountOf(login.actor()) : Tenant.ANONYMOUS;
         this.pace = all.quotas.paceOf(tenant, opening.charge());
         this.checkedRevision = security.state().revision();
     }
@@ -132,7 +132,7 @@ public final class Caller {
     }
 
     public Actor actor() {
-        return Actor.of(user().orElse(""));
+        return identity instanceof Login login ? login.actor() : Actor.of("");
     }
 
     /** Empty if {@link #user} is. */
@@ -304,8 +304,8 @@ public final class Caller {
         if (unserved.isPresent()) {
             return new Result.Refused<>(unserved.get());
         }
-        boolean sameUser = found instanceof Login next
-                && login().filter(now -> now.userId() == next.userId()).isPresent();
+        boolean sameUser =
+                found instanceof Login next && login().filter(next::hasUserOf).isPresent();
         Optional<Stranger> refused =
                 found.whyInvalid(security).or(() -> sameUser ? Optional.empty() : Optional.of(Stranger.ANOTHER_USER));
         if (refused.isPresent()) {
@@ -320,8 +320,14 @@ public final class Caller {
                     stranger.cause()));
             return new Result.Refused<>(stranger.refusal());
         }
+        Actor before = actor();
         credentials = shown;
         identity = found;
+        if (!actor().equals(before)) {
+            // The next round checks the permits against the new roles.
+            checkedRevision = -1;
+            all.quotas.accountOf(actor());
+        }
         return new Result.Ok<>(this);
     }
 
@@ -552,6 +558,7 @@ public final class Caller {
 
     private Optional<Objection> loginObjection() {
         return identity.whyInvalid(security)
+                .filter(stranger -> opening.audience() != Action.Audience.EVERYBODY)
                 .map(stranger -> new Objection(stranger.refusal(), stranger.user(), "", stranger.cause()));
     }
 

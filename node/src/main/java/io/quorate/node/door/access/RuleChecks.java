@@ -7,6 +7,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.security.AccessLimits;
+import io.quorate.node.cluster.security.ForeignName;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Resource;
 import io.quorate.node.cluster.security.Rule;
@@ -32,6 +33,11 @@ public final class RuleChecks {
                 AccessLimits.MAX_RULE_BYTES - rule.principal().getBytes(UTF_8).length);
         return resource(rule.resource(), rule.prefix())
                 .or(() -> principal(rule.principal()))
+                .or(
+                        () -> unless(
+                                !rule.deny() || !ForeignName.isRole(rule.principal()),
+                                "deny",
+                                "a role can only allow, because a token without it would escape the denial; deny it to a user or to \"*\""))
                 .or(() -> operation(rule.operation(), rule.resource().kind()))
                 .or(() -> unless(
                         bytes <= limit,

@@ -24,6 +24,7 @@ public final class Authenticator {
     private final RecheckWhenCurrent recheck;
     private final Passwords passwords;
     private final ScramLogins scram;
+    private final IssuerLogins issuers;
 
     /**
      * @param commonNames whether the common name of a certificate may name a local user
@@ -43,6 +44,7 @@ public final class Authenticator {
         this.recheck = new RecheckWhenCurrent(security);
         Guesses guesses = new Guesses(security, loop.clock());
         this.passwords = new Passwords(security, guesses, loop, hashing, random);
+        this.issuers = new IssuerLogins(security, recheck, loop, hashing);
         this.scram = new ScramLogins(security, guesses, recheck, random);
     }
 
@@ -71,6 +73,8 @@ public final class Authenticator {
             then.accept(Stranger.told(unusable.why(), unusable.why()));
         } else if (!origin.takesSecrets()) {
             then.accept(Stranger.IN_PLAIN_TEXT);
+        } else if (credentials instanceof Credentials.Bearer bearer && bearer.isOfIssuer()) {
+            issuers.check(bearer.token(), origin, then);
         } else if (credentials instanceof Credentials.Bearer bearer) {
             recheck.check(() -> byToken(bearer.token()), Login.class::isInstance, 0, then);
         } else if (credentials instanceof Credentials.Proof proof) {
@@ -87,7 +91,7 @@ public final class Authenticator {
     private Identity byCertificate(ClientCertificate certificate) {
         return certificate
                 .loginTo(cluster, security.state(), commonNames)
-                .map(this::unlessEnded)
+                .map(login -> login.unlessEnded(security))
                 .orElseGet(() -> Stranger.rejected("", certificate.whyNobody(cluster, security.state(), commonNames)));
     }
 
@@ -97,11 +101,7 @@ public final class Authenticator {
                 .flatMap(state::token)
                 .filter(token -> token.matches(text))
                 .flatMap(token -> state.user(token.user()).map(user -> Login.of(user, token)))
-                .map(this::unlessEnded)
+                .map(login -> login.unlessEnded(security))
                 .orElseGet(() -> Stranger.rejected("", "unknown or revoked token"));
-    }
-
-    private Identity unlessEnded(Login login) {
-        return login.whyInvalid(security).map(Identity.class::cast).orElse(login);
     }
 }

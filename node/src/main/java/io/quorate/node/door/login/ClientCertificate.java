@@ -161,7 +161,7 @@ public record ClientCertificate(List<String> sans, String subject, long expiresM
         List<String> ours =
                 sans.stream().filter(san -> san.startsWith(URN + cluster + ":")).toList();
         return ours.size() == 1 && ours.get(0).startsWith(prefix)
-                ? Optional.of(ours.get(0).substring(prefix.length()))
+                ? Optional.of(ours.get(0).substring(prefix.length())).filter(name -> !ForeignName.is(name))
                 : Optional.empty();
     }
 

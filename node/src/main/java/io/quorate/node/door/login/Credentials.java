@@ -57,9 +57,17 @@ public sealed interface Credentials {
     }
 
     record Bearer(String token) implements Credentials {
+        /** Tokens of issuers grow with their roles. */
+        public static final int MAX_LENGTH = 12 << 10;
+
+        /** The cluster's own tokens have no dot. */
+        public boolean isOfIssuer() {
+            return token.contains(".");
+        }
+
         @Override
         public String label(Origin origin) {
-            return Token.idOf(token).map(id -> "token " + id).orElse("token");
+            return Token.idOf(token).map(id -> "token " + id).orElse(isOfIssuer() ? "jwt" : "token");
         }
 
         @Override

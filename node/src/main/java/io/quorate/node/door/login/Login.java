@@ -2,25 +2,45 @@
 package io.quorate.node.door.login;
 
 import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.Actor;
+import io.quorate.node.cluster.security.ForeignName;
 import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.cluster.security.User;
+import io.quorate.node.cluster.security.issuer.ClaimPath;
+import io.quorate.node.cluster.security.issuer.Issuer;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 
 /**
  * A user who has shown a credential. The login lasts as long as that credential does.
  *
- * @param credential the id of a password or a token, or a registered name of a certificate; empty for a
+ * @param userId the {@link Issuer#stamp} for the user of an issuer, which needs no row
+ * @param credential the id of a password or a token, the thumbprint of an issuer's key,
+ *     or a registered name of a certificate; empty for a
  *     certificate that names the user by its URN or its subject
  * @param expiresMillis the first time at which the login is not valid, in ms since 1970
+ * @param roles from an issuer's token, whether they have a row or not
  */
-public record Login(String user, long userId, Kind kind, String credential, long expiresMillis) implements Identity {
+public record Login(String user, long userId, Kind kind, String credential, long expiresMillis, List<String> roles)
+        implements Identity {
+
+    /** Bounds the work of a decision, and the header of a forwarded call. */
+    static final int MAX_ROLES = 32;
+
     public enum Kind {
         PASSWORD,
         TOKEN,
-        CERTIFICATE
+        CERTIFICATE,
+        ISSUER
+    }
+
+    public Login(String user, long userId, Kind kind, String credential, long expiresMillis) {
+        this(user, userId, kind, credential, expiresMillis, List.of());
     }
 
     static Login of(User user, Password password) {
@@ -35,8 +55,81 @@ public record Login(String user, long userId, Kind kind, String credential, long
         return HexFormat.of().formatHex(password.id().toByteArray());
     }
 
+    public Actor actor() {
+        return new Actor(user, roles);
+    }
+
+    /** Whether a connection with this login may go on with the other one. */
+    public boolean hasUserOf(Login other) {
+        return user.equals(other.user) && (kind == Kind.ISSUER || userId == other.userId);
+    }
+
+    /** People have hundreds of groups, of which few mean something here. So the roles with a row come first. */
+    Login withFewRoles(AccessState state) {
+        return roles.size() <= MAX_ROLES
+                ? this
+                : new Login(
+                        user,
+                        userId,
+                        kind,
+                        credential,
+                        expiresMillis,
+                        roles.stream()
+                                .sorted(Comparator.comparing(role ->
+                                        state.user(role).filter(User::enabled).isEmpty()))
+                                .limit(MAX_ROLES)
+                                .toList());
+    }
+
+    Identity unlessEnded(Security security) {
+        return whyInvalid(security).map(Identity.class::cast).orElse(this);
+    }
+
     @Override
     public Optional<Stranger> whyInvalid(Security security) {
+        return kind == Kind.ISSUER
+                ? whyNotVouchedFor(security.state()).or(() -> whyNotAdmitted(security))
+                : whyLocalLoginEnded(security);
+    }
+
+    /** Empty while the issuer's keys and settings would verify the token again. */
+    Optional<Stranger> whyNotVouchedFor(AccessState state) {
+        String name = ForeignName.partyOf(user);
+        Optional<Issuer> issuer = state.issuers().named(name).filter(same -> same.stamp() == userId);
+        if (issuer.isEmpty()) {
+            return told("issuer \"" + name + "\" was changed or removed; log in again");
+        }
+        return issuer.get().hasKey(credential)
+                ? Optional.empty()
+                : told("issuer \"" + name + "\" has withdrawn the token's key; get a new token");
+    }
+
+    /** Without the need for a row, the rules for every user would cover the issuer's whole company. */
+    private Optional<Stranger> whyNotAdmitted(Security security) {
+        AccessState state = security.state();
+        if (security.timeMillis() >= expiresMillis) {
+            return told("the token has expired at " + Instant.ofEpochMilli(expiresMillis) + "; get a new token");
+        } else if (!state.rowsOf(actor()).isEmpty()) {
+            return Optional.empty();
+        } else if (state.user(user).isPresent()) {
+            return ended("the user is disabled");
+        }
+        ClaimPath claim =
+                state.issuers().named(ForeignName.partyOf(user)).orElseThrow().rolesClaim();
+        String ofRoles = !roles.isEmpty()
+                ? ", nor any of its roles " + roles
+                : claim.text().isEmpty()
+                        ? ", and its issuer has no claim for roles"
+                        : ", and the token has no role in the claim " + claim;
+        return told("the token is valid, but this cluster has no user " + user + ofRoles
+                + "; an administrator runs 'quorate user add' for the user or a role");
+    }
+
+    private Optional<Stranger> told(String why) {
+        return Optional.of(Stranger.explained(user, why));
+    }
+
+    private Optional<Stranger> whyLocalLoginEnded(Security security) {
         Optional<User> owner = security.state().user(user).filter(named -> named.id() == userId);
         if (owner.isEmpty()) {
             return ended("the user was deleted");
@@ -58,13 +151,14 @@ public record Login(String user, long userId, Kind kind, String credential, long
                         .filter(token -> token.user().equals(user))
                         .isPresent();
             case CERTIFICATE -> credential.isEmpty() || owner.sans().contains(credential);
+            case ISSUER -> false;
         };
     }
 
     private String label() {
         return switch (kind) {
             case PASSWORD -> "the password";
-            case TOKEN -> "token " + credential;
+            case TOKEN, ISSUER -> "token " + credential;
             case CERTIFICATE -> "the certificate";
         };
     }

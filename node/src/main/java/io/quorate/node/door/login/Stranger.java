@@ -10,7 +10,7 @@ import java.util.Optional;
 /**
  * A caller without a valid login.
  *
- * @param refusal the answer to the caller, which never says whether a user exists
+ * @param refusal the answer to the caller, which never says whether another user exists
  * @param user for the audit log; empty unless that user is known, because an unknown name may be a misplaced password
  * @param cause for the audit log only
  */
@@ -36,6 +36,11 @@ public record Stranger(Refusal refusal, String user, String cause) implements Id
 
     static Stranger told(String message, String cause) {
         return new Stranger(Refusal.of(Reason.UNAUTHENTICATED, message), "", cause);
+    }
+
+    /** For the token of an issuer, whose holder may know the cause. */
+    static Stranger explained(String user, String why) {
+        return new Stranger(Refusal.of(Reason.UNAUTHENTICATED, why), user, why);
     }
 
     static Stranger rejected(String user, String cause) {

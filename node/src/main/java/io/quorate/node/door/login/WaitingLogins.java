@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The calls that wait for the hash of their password. Calls with the same password share one hash. One address can take
+ * The calls that wait for the check of their password or token. Calls with the same one share the check. One address can take
  * only a part of the queue. Event loop only.
  */
 final class WaitingLogins {
@@ -30,7 +30,8 @@ final class WaitingLogins {
             Refusal.of(
                             Reason.OVERLOADED,
                             "too many logins wait on this node; the limits are " + MAX_PASSWORDS_PER_ADDRESS
-                                    + " passwords and " + MAX_CALLS_PER_ADDRESS + " calls for an address, and " + SHARES
+                                    + " passwords or tokens and " + MAX_CALLS_PER_ADDRESS
+                                    + " calls for an address, and " + SHARES
                                     + " times that in all; send again")
                     .retryAfter(RETRY_MILLIS),
             "",
@@ -65,6 +66,10 @@ final class WaitingLogins {
     }
 
     void answer(HashCode fingerprint, Identity identity) {
-        requireNonNull(byFingerprint.remove(fingerprint)).calls().forEach(call -> call.accept(identity));
+        remove(fingerprint).forEach(call -> call.accept(identity));
+    }
+
+    List<Consumer<Identity>> remove(HashCode fingerprint) {
+        return requireNonNull(byFingerprint.remove(fingerprint)).calls();
     }
 }

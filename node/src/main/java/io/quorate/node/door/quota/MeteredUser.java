@@ -3,11 +3,13 @@ package io.quorate.node.door.quota;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.Quota;
 import io.quorate.node.seam.EventLoop;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Counts all that one user takes of this node, and compares it with the user's quota. */
@@ -16,6 +18,8 @@ final class MeteredUser implements Tenant {
     static final long MAX_DEBT_MILLIS = 2_000;
 
     private static final long CONNECTION_RETRY_MILLIS = 1_000;
+
+    Actor actor;
 
     private final String name;
     private final Supplier<Quota> quota;
@@ -27,9 +31,10 @@ final class MeteredUser implements Tenant {
     /** The remote ends of the user's connections, each with its number of open calls. */
     private final Map<String, Integer> connections = new LinkedHashMap<>();
 
-    MeteredUser(String name, Supplier<Quota> quota, UserShares unanswered, EventLoop loop) {
-        this.name = name;
-        this.quota = quota;
+    MeteredUser(Actor first, Function<Actor, Quota> quotaOf, UserShares unanswered, EventLoop loop) {
+        this.actor = first;
+        this.name = first.user();
+        this.quota = () -> quotaOf.apply(actor);
         this.unanswered = unanswered;
         this.writes = new TokenBucket(loop, () -> quota.get().writeBytesPerSecond());
         this.reads = new TokenBucket(loop, () -> quota.get().readBytesPerSecond());

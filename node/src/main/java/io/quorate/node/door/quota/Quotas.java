@@ -3,6 +3,7 @@ package io.quorate.node.door.quota;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.Quota;
 import io.quorate.node.seam.EventLoop;
 import java.util.LinkedHashMap;
@@ -26,24 +27,28 @@ public final class Quotas {
     private static final Result<Runnable> FREE = new Result.Ok<>(() -> {});
 
     private final EventLoop loop;
-    private final Function<String, Quota> quotaOf;
+    private final Function<Actor, Quota> quotaOf;
     private final ClientSlices slices;
     private final UserShares unanswered;
     private final UserShares streams = new UserShares(MAX_OPEN_STREAMS, "open sessions and reads", STREAM_RETRY_MILLIS);
     private final Map<String, MeteredUser> users = new LinkedHashMap<>();
 
-    public Quotas(EventLoop loop, Function<String, Quota> quotaOf, long maxInflightBytes) {
+    public Quotas(EventLoop loop, Function<Actor, Quota> quotaOf, long maxInflightBytes) {
         this.loop = loop;
         this.quotaOf = quotaOf;
         this.slices = new ClientSlices(loop);
         this.unanswered = new UserShares(maxInflightBytes, "bytes of unanswered appends", APPEND_RETRY_MILLIS);
     }
 
-    public Tenant accountOf(String name) {
+    /** A user has one account. The roles of its latest login decide on the quota. */
+    public Tenant accountOf(Actor actor) {
         if (users.size() >= MAX_ACCOUNTS) {
             users.values().removeIf(MeteredUser::isIdle);
         }
-        return users.computeIfAbsent(name, first -> new MeteredUser(name, () -> quotaOf.apply(name), unanswered, loop));
+        MeteredUser account =
+                users.computeIfAbsent(actor.user(), first -> new MeteredUser(actor, quotaOf, unanswered, loop));
+        account.actor = actor;
+        return account;
     }
 
     /**

@@ -8,6 +8,7 @@ import io.quorate.v1.AppendTopicResponse;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
+import io.quorate.v1.IssuerServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.ReadRecord;
@@ -276,7 +277,20 @@ final class Routes {
                         "Set or remove a record of SCRAM"),
                 Route.of("GET", "/v1/tokens", SecurityServiceGrpc.getListTokensMethod(), "List the tokens"),
                 Route.of("POST", "/v1/tokens", SecurityServiceGrpc.getCreateTokenMethod(), "Create a token"),
-                Route.of("DELETE", "/v1/tokens/{id}", SecurityServiceGrpc.getRevokeTokenMethod(), "Revoke a token"));
+                Route.of("DELETE", "/v1/tokens/{id}", SecurityServiceGrpc.getRevokeTokenMethod(), "Revoke a token"),
+                Route.of(
+                        "GET",
+                        "/v1/issuers",
+                        IssuerServiceGrpc.getListIssuersMethod(),
+                        "List the issuers of OpenID Connect"),
+                Route.of("POST", "/v1/issuers", IssuerServiceGrpc.getAddIssuerMethod(), "Add an issuer"),
+                Route.of("PATCH", "/v1/issuers/{name}", IssuerServiceGrpc.getAlterIssuerMethod(), "Change an issuer"),
+                Route.of("DELETE", "/v1/issuers/{name}", IssuerServiceGrpc.getRemoveIssuerMethod(), "Remove an issuer"),
+                Route.of(
+                        "GET",
+                        "/v1/login-issuers",
+                        IssuerServiceGrpc.getListLoginIssuersMethod(),
+                        "Find where people log in"));
     }
 
     private static List<Route> rights() {

@@ -20,7 +20,8 @@ public final class GrpcServers {
     public static final int MAX_PEER_FRAME_BYTES = 4 << 20;
 
     public static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
-    public static final int MAX_METADATA_BYTES = 8 << 10;
+    /** Has room for the largest token. */
+    public static final int MAX_METADATA_BYTES = 16 << 10;
 
     /**
      * Room in a message beyond the largest batch. It also lets a slightly oversized batch reach the node, which refuses

@@ -28,6 +28,12 @@ final class SecurityMetrics {
         Map<Labels, Double> connections = new TreeMap<>();
         connections.put(Labels.of("transport", "plain"), (double) ports.plainConnections());
         connections.put(Labels.of("transport", "tls"), (double) ports.tlsConnections());
+        Map<Labels, Double> keys = new TreeMap<>();
+        Map<Labels, Double> failing = new TreeMap<>();
+        for (ClusterView.IssuerView issuer : security.issuers()) {
+            keys.put(Labels.of("issuer", issuer.name()), (double) issuer.keys());
+            failing.put(Labels.of("issuer", issuer.name()), issuer.failing() ? 1.0 : 0.0);
+        }
         return List.of(
                 gauge(
                         "quorate_security_info",
@@ -49,6 +55,11 @@ final class SecurityMetrics {
                         "Changes of users, rights and quotas that this node has applied."
                                 + " All nodes should agree within a minute.",
                         security.revision()),
+                gauge("quorate_issuer_keys", "Stored keys of an issuer. With 0, none of its tokens logs in.", keys),
+                gauge(
+                        "quorate_issuer_fetch_failing",
+                        "1 while the keys of an issuer cannot be fetched. Logins go on with the stored keys.",
+                        failing),
                 gauge("quorate_connections", "Open gRPC connections to this node.", connections),
                 counter(
                         "quorate_connections_refused",

@@ -261,7 +261,7 @@ class AccessStateTest {
         assertFalse(reading("ada", "orders").allowed());
         assertEquals(Optional.empty(), state.token("t"));
         assertEquals(Optional.empty(), state.userBySan("dns:a"));
-        assertEquals(Quota.NONE, state.quotaOf("ada"));
+        assertEquals(Quota.NONE, state.quotaOf(Actor.of("ada")));
         assertEquals(2, state.user("ada").orElseThrow().id());
     }
 
@@ -341,8 +341,8 @@ class AccessStateTest {
                 quota("ada", 1, 2, -1, -1),
                 quota("ada", -1, 0, -1, 4));
 
-        assertEquals(new Quota(1, 20, 30, 4), state.quotaOf("ada"));
-        assertEquals(Quota.NONE, state.quotaOf("root"));
+        assertEquals(new Quota(1, 20, 30, 4), state.quotaOf(Actor.of("ada")));
+        assertEquals(Quota.NONE, state.quotaOf(Actor.of("root")));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -58,7 +59,28 @@ class ForeignNameTest {
         assertEquals(Optional.empty(), User.flawOfName(longest));
         assertTrue(flawOf(longest + "x").contains("at most 200 bytes, not 201"));
         assertTrue(flawOf("CN=shop").contains("or it is dn: and the subject"));
-        assertTrue(flawOf("corp:user:ada").startsWith(User.NAME_RULE));
+    }
+
+    @Test
+    @DisplayName("of an issuer has the issuer's name, user or role, and any readable text")
+    void ofIssuer() {
+        for (String valid :
+                List.of("corp:user:ada", "k8s:user:system:serviceaccount:shop:api", "corp:role:/Zoë's team")) {
+            assertEquals(Optional.empty(), User.flawOfName(valid));
+        }
+        for (String invalid : List.of(
+                "corp:ada",
+                "corp:group:ops",
+                "Corp:role:ops",
+                "corp:role:",
+                ":user:ada",
+                "corp:role:a\tb",
+                "corp:role:" + "a".repeat(191))) {
+            assertTrue(flawOf(invalid).contains("ISSUER:role:NAME"), invalid);
+        }
+        assertEquals(
+                List.of(true, false),
+                List.of(ForeignName.isRole("corp:role:ops"), ForeignName.isRole("corp:user:a:role:ops")));
     }
 
     private static String flawOf(String name) {

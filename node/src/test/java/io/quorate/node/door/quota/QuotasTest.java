@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.Quota;
 import io.quorate.node.testing.TimedLoop;
 import java.time.Duration;
@@ -25,7 +26,7 @@ class QuotasTest {
     private final TimedLoop loop = new TimedLoop();
     private Quota quotaOfAnn = NONE;
     private Optional<Sender> sender = from("ann", "a:1");
-    private final Quotas quotas = new Quotas(loop, user -> user.equals("ann") ? quotaOfAnn : NONE, 100_000);
+    private final Quotas quotas = new Quotas(loop, actor -> actor.user().equals("ann") ? quotaOfAnn : NONE, 100_000);
 
     private record Sender(String user, String connection, boolean forwarded) {}
 
@@ -181,7 +182,7 @@ class QuotasTest {
         int batches;
 
         FakeCall(Charge charge) {
-            tenant = sender.map(from -> quotas.accountOf(from.user())).orElse(Tenant.ANONYMOUS);
+            tenant = sender.map(from -> quotas.accountOf(Actor.of(from.user()))).orElse(Tenant.ANONYMOUS);
             pace = quotas.paceOf(tenant, charge);
             Sender from = sender.orElse(new Sender("", "a:1", false));
             quotas.admit(tenant, charge, from.connection(), from.forwarded())

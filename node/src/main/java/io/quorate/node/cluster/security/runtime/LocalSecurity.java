@@ -115,6 +115,16 @@ public final class LocalSecurity implements Security {
     }
 
     @Override
+    public void whenKeysAreCurrent(String issuer, Runnable then) {
+        SecurityDuties admitted = duties;
+        if (admitted == null || loop.halted()) {
+            then.run();
+        } else {
+            loop.run(() -> admitted.keys.ask(issuer, () -> whenCurrent(then)));
+        }
+    }
+
+    @Override
     public void change(AccessChange change, Consumer<Result<Integer>> answer) {
         SecurityDuties admitted = duties;
         if (admitted == null) {

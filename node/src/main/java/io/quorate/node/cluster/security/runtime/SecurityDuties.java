@@ -18,11 +18,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The recurring work of an admitted node: it renews the {@link AccessLease}, has the first administrator created, and
+ * The recurring work of an admitted node: it renews the {@link AccessLease}, has the first administrator created, rotates keys, and
  * ships the {@link AuditLog}. In a cluster that has never used security, it has no timer. Event loop only.
  */
 public final class SecurityDuties {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    final KeyRotation keys;
 
     private final ReplicaContext node;
     private final MetadataService metadata;
@@ -58,6 +60,7 @@ public final class SecurityDuties {
         this.onChange = onChange;
         lease = new AccessLease(node.loop(), metadata.replica(), this::workSoon);
         founding = new Founding(questions, metadata, setup, history == AccessHistory.FOUNDING, this::audit);
+        keys = new KeyRotation(node, metadata, questions, setup.issuers(), this::audit);
         leased = state().isInUse();
         atStart = certaintyAtStart(setup, leased ? AccessHistory.USERS : history);
         toldCertainty = atStart;
@@ -172,7 +175,10 @@ public final class SecurityDuties {
     }
 
     private boolean hasWork() {
-        return needsLease() || isAudited() || founding.isDue();
+        return needsLease()
+                || isAudited()
+                || founding.isDue()
+                || !state().issuers().all().isEmpty();
     }
 
     /** The work gets a task of its own, because the callers are in the middle of a replica's turn. */
@@ -195,6 +201,7 @@ public final class SecurityDuties {
         if (lease.hasBegun()) {
             founding.work();
         }
+        keys.work();
         if (isAudited()) {
             audit.work();
         }

@@ -5,6 +5,7 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.SecuritySetup;
+import io.quorate.node.cluster.security.issuer.Issuer;
 import io.quorate.raft.log.NodeId;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,6 +43,8 @@ record SecurityReport(
         }
         certainty.refusal(self).ifPresent(refusal -> warnings.add(refusal.message()));
         audit.trouble().ifPresent(cause -> warnings.add(ofNode("cannot write to the audit log; " + cause)));
+        List<Issuer> issuers = state.issuers().all();
+        issuers.forEach(issuer -> issuer.trouble().ifPresent(warnings::add));
         return new ClusterView.SecurityView(
                 known ? Optional.of(state.mode()) : Optional.empty(),
                 ports,
@@ -50,6 +53,12 @@ record SecurityReport(
                 state.revision(),
                 audit.waiting(),
                 audit.dropped(),
+                issuers.stream()
+                        .map(issuer -> new ClusterView.IssuerView(
+                                issuer.name(),
+                                issuer.keys().size(),
+                                issuer.trouble().isPresent()))
+                        .toList(),
                 List.copyOf(warnings));
     }
 

@@ -17,7 +17,8 @@ import java.util.function.Supplier;
 /** Prints the arguments of a request for the audit log. */
 final class AuditedArguments implements Supplier<List<String>> {
     /** The registry stores a fast hash of a request with its password. Only the request's id keeps that from being guessed. */
-    private static final List<String> SECRETS = List.of("password", "salt", "salted_password", "secret", "request_id");
+    private static final List<String> SECRETS =
+            List.of("password", "salt", "salted_password", "secret", "keys", "request_id");
 
     /** The audit log keeps less than this, and printing is work for the event loop. */
     private static final int MAX_PRINTED_BYTES = 16 << 10;

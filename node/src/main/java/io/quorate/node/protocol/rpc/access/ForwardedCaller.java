@@ -17,6 +17,7 @@ import java.net.SocketAddress;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -32,13 +33,17 @@ public record ForwardedCaller(Origin origin, Credentials.Forwarded credentials) 
     private static final Metadata.Key<String> CREDENTIAL =
             Metadata.Key.of("quorate-caller-credential", Metadata.ASCII_STRING_MARSHALLER);
 
+    /** One role to a line. Only a cluster with issuers has them. */
+    private static final Metadata.Key<byte[]> ROLES =
+            Metadata.Key.of("quorate-caller-roles-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
     private static final Metadata.Key<String> RELAYED =
             Metadata.Key.of("quorate-caller-relayed", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final Pattern FIELDS = Pattern.compile(
             "(?<address>\\S+) (?<port>\\d{1,5})"
                     + "(?: (?<user>(?:[^%\\s]++|%\\p{XDigit}{2})++)"
-                    + " (?<id>\\d{1,18}) (?<kind>PASSWORD|TOKEN|CERTIFICATE) (?<credential>\\S*) (?<expires>\\p{XDigit}{1,16}))?");
+                    + " (?<id>\\d{1,18}) (?<kind>PASSWORD|TOKEN|CERTIFICATE|ISSUER) (?<credential>\\S*) (?<expires>\\p{XDigit}{1,16}))?");
 
     /** The password or token stays on this node. */
     public static void handOn(Caller caller, Metadata headers) {
@@ -63,6 +68,9 @@ public record ForwardedCaller(Origin origin, Credentials.Forwarded credentials) 
             String user = ForeignName.is(login.user()) ? URLEncoder.encode(login.user(), UTF_8) : login.user();
             text += " " + user + " " + login.userId() + " " + login.kind() + " " + login.credential() + " "
                     + Long.toHexString(login.expiresMillis());
+            if (!login.roles().isEmpty()) {
+                headers.put(ROLES, String.join("\n", login.roles()).getBytes(UTF_8));
+            }
         }
         headers.put(HEADER, text);
         headers.put(CREDENTIAL, credentials.credential());
@@ -77,18 +85,20 @@ public record ForwardedCaller(Origin origin, Credentials.Forwarded credentials) 
         }
         Origin origin =
                 new Origin(fields.group("address"), Integer.parseInt(fields.group("port")), false, Optional.empty());
-        Identity identity = fields.group("user") == null ? Stranger.WITHOUT_CREDENTIALS : loginOf(fields);
+        Identity identity =
+                fields.group("user") == null ? Stranger.WITHOUT_CREDENTIALS : loginOf(fields, headers.get(ROLES));
         String credential = requireNonNullElse(headers.get(CREDENTIAL), "");
         return new ForwardedCaller(
                 origin, new Credentials.Forwarded(identity, credential, headers.containsKey(RELAYED)));
     }
 
-    private static Login loginOf(Matcher fields) {
+    private static Login loginOf(Matcher fields, byte @Nullable [] roles) {
         return new Login(
                 URLDecoder.decode(fields.group("user"), UTF_8),
                 Long.parseLong(fields.group("id")),
                 Login.Kind.valueOf(fields.group("kind")),
                 fields.group("credential"),
-                HexFormat.fromHexDigitsToLong(fields.group("expires")));
+                HexFormat.fromHexDigitsToLong(fields.group("expires")),
+                roles == null ? List.of() : new String(roles, UTF_8).lines().toList());
     }
 }

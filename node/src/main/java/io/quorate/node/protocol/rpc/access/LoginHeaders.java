@@ -19,8 +19,8 @@ public final class LoginHeaders {
     public static final Metadata.Key<String> FORWARDED_FOR =
             Metadata.Key.of("x-forwarded-for", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** The case of a scheme means nothing (RFC 9110, section 11.1). */
-    private static final Pattern VALUE = Pattern.compile("(?i)(basic|bearer) ++(\\S{1,2048})");
+    /** The case of a scheme means nothing (RFC 9110, section 11.1). The door limits a token, and says so. */
+    private static final Pattern VALUE = Pattern.compile("(?i)(bearer|basic(?= ++\\S{1,2048}$)) ++(\\S++)");
 
     private LoginHeaders() {}
 

@@ -18,6 +18,7 @@ import io.quorate.v1.ExplainRequest;
 import io.quorate.v1.GroupPartition;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
+import io.quorate.v1.IssuerServiceGrpc;
 import io.quorate.v1.JoinRequest;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.MemberHello;
@@ -266,6 +267,17 @@ final class MethodRules {
 
     private static List<MethodRule<?, ?>> security() {
         return List.of(
+                rule(IssuerServiceGrpc.getListIssuersMethod(), Actions.LIST_ISSUERS),
+                rule(IssuerServiceGrpc.getListLoginIssuersMethod(), Actions.LIST_LOGIN_ISSUERS),
+                rule(
+                        IssuerServiceGrpc.getAddIssuerMethod(),
+                        request -> Actions.changeIssuer("AddIssuer", request.getName())),
+                rule(
+                        IssuerServiceGrpc.getAlterIssuerMethod(),
+                        request -> Actions.changeIssuer("AlterIssuer", request.getName())),
+                rule(
+                        IssuerServiceGrpc.getRemoveIssuerMethod(),
+                        request -> Actions.changeIssuer("RemoveIssuer", request.getName())),
                 rule(SecurityServiceGrpc.getWhoAmIMethod(), Actions.WHO_AM_I),
                 rule(SecurityServiceGrpc.getSetSecurityModeMethod(), Actions.SET_SECURITY_MODE),
                 rule(SecurityServiceGrpc.getListUsersMethod(), Actions.LIST_USERS),

@@ -12,6 +12,7 @@ import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.Decision;
+import io.quorate.node.cluster.security.ForeignName;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Quota;
@@ -97,19 +98,32 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
 
     @Override
     public void whoAmI(WhoAmIRequest request, StreamObserver<WhoAmIResponse> client) {
-        String name = caller();
         Grant grant = CurrentCall.grant();
         answer(client, state -> {
             WhoAmIResponse.Builder response = WhoAmIResponse.newBuilder().setMode(toProto(state.mode()));
-            state.user(name).ifPresent(user -> response.setUser(toProto(user))
-                    .setQuota(toProto(name, state.quotaOf(name)))
-                    .addAllAcls(toProto(grant.rulesOf(name)))
-                    .addAllAcls(toProto(grant.rulesOf(User.EVERY))));
+            grant.caller().login().ifPresent(login -> describe(login, state, grant, response));
             return response.setAuditor(
                             state.rowsOf(grant.caller().actor()).stream().anyMatch(User::auditor))
                     .addAllAdministeredNamespaces(grant.delegation().prefixes())
                     .build();
         });
+    }
+
+    /** The user of an issuer may have no row, and is an administrator if one of its roles is. */
+    private static void describe(Login login, AccessState state, Grant grant, WhoAmIResponse.Builder response) {
+        List<User> rows = state.rowsOf(login.actor());
+        state.user(login.user()).ifPresent(user -> response.setUser(toProto(user)));
+        response.getUserBuilder()
+                .setName(login.user())
+                .setAdministrator(rows.stream().anyMatch(User::administrator));
+        rows.forEach(row -> response.addAllAcls(toProto(grant.rulesOf(row.name()))));
+        response.addAllAcls(toProto(grant.rulesOf(User.EVERY)))
+                .addAllRoles(rows.stream()
+                        .map(User::name)
+                        .filter(ForeignName::isRole)
+                        .toList())
+                .setQuota(toProto(login.user(), state.quotaOf(login.actor())))
+                .setExpiresMs(login.expiresMillis() == Long.MAX_VALUE ? 0 : login.expiresMillis());
     }
 
     @Override
