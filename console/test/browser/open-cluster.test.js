@@ -172,6 +172,20 @@ describe('markup stays text', () => {
     }
   });
 
+  inBrowser('in the columns of a field and a header, which the address keeps', async page => {
+    await open(page, 'records', {topic: 'markup'});
+    await press(page, 'Columns');
+    for (const name of [`.${markup('field')}`, markup('name'), 'Value']) {
+      await press(page, name);
+    }
+
+    await page.reload();
+
+    await see(table(page, 'Records'), markup('string'));
+    await see(table(page, 'Records'), markup('header'));
+    assert.deepEqual((await page.getByRole('columnheader').allInnerTexts()).slice(2), ['Key', `.${markup('field')}`, markup('name')]);
+  });
+
   inBrowser('in the names and strings of JSON', async page => {
     await open(page, 'records', {topic: 'markup', record: '0-1'});
 
@@ -227,7 +241,7 @@ describe('markup stays text', () => {
     await table(page, 'Nodes').waitFor();
 
     await page.keyboard.press('/');
-    await page.keyboard.insertText(group);
+    await page.keyboard.insertText('<B>GROUP');
     await page.getByRole('option', {name: group}).waitFor();
     await page.keyboard.press('Enter');
 
@@ -239,8 +253,8 @@ describe('markup stays text', () => {
     await heading(page, markup('topic')).waitFor();
     await loaded(page);
 
-    await open(page, 'topics', {prefix: markup('prefix')});
-    await see(page, `No topic begins with “${markup('prefix')}”`);
+    await open(page, 'topics', {prefix: markup('prefix'), name: markup('part')});
+    await see(page, `No topic begins with “${markup('prefix')}” and has “${markup('part')}” in its name`);
 
     await open(page, 'records', {topic: 'markup', key: markup('key')});
     await see(page, '1 found');
@@ -255,8 +269,8 @@ describe('records that were moved from another cluster are found', () => {
 
   inBrowser('by their timestamp, and by a binary key', async page => {
     await open(page, 'records', {topic: 'moved', from: 'time'});
-    await page.getByLabel('From', {exact: true}).fill('2002-01-01T00:00');
-    await page.locator('select[name=by]').selectOption('Timestamp');
+    await follow(page, 'Timestamp');
+    await page.getByLabel('From timestamp').fill('2002-01-01T00:00');
     await press(page, 'Search');
     await see(page, '2 of 3 records');
     await page.getByRole('columnheader', {name: 'Timestamp'}).waitFor();
@@ -271,6 +285,84 @@ describe('records that were moved from another cluster are found', () => {
     await page.getByLabel('Key is').fill('00 0');
     await press(page, 'Search');
     await see(page, 'The key is not hex');
+  });
+});
+
+describe('a record that the console writes', () => {
+  const last = async (topic, partition) => {
+    const {records: [{key, keyBase64, value, valueBase64, headers}]} = await cluster.call(`GET /v1/topics/${topic}/search?partitions=${partition}&backwards=true&limit=1`);
+    return JSON.parse(JSON.stringify({key, keyBase64, value, valueBase64, headers}));
+  };
+
+  before(() => cluster.call('POST /v1/topics', {topic: 'written', partitions: 3}));
+
+  inBrowser('has the chosen partition, bytes and tombstone, and flawed JSON is held back', async page => {
+    await open(page, 'records', {topic: 'written'});
+    await press(page, 'Append');
+    const dialog = page.getByRole('dialog');
+    await dialog.getByLabel('Format of the value').selectOption('JSON');
+    await dialog.getByLabel('Value', {exact: true}).fill('{"a": 1,}');
+    await see(dialog, 'This is not JSON');
+    await dialog.getByRole('button', {name: 'Append', disabled: true}).waitFor();
+
+    await dialog.getByLabel('Format of the value').selectOption('Tombstone');
+    await dialog.getByLabel('Key', {exact: true}).fill('00 ff');
+    await dialog.getByLabel('Format of the key').selectOption('Hex');
+    await press(dialog, 'Add a header');
+    await dialog.getByLabel('Name of header 1').fill('h');
+    await dialog.getByLabel('Format of header 1').selectOption('Base64');
+    await dialog.getByLabel('Value of header 1').fill('/w==');
+    await dialog.getByLabel('Partition').fill('2');
+    await press(dialog, 'Append');
+
+    await see(page, 'Appended written/2@0.');
+    assert.deepEqual(await last('written', 2), {keyBase64: 'AP8=', value: null, headers: [{name: 'h', valueBase64: '/w=='}]});
+  });
+
+  inBrowser('differs from its original only by the edit, although the page had only the beginning of the value', async page => {
+    const headers = [{name: 'same', value: null}, {name: 'same', value: ''}, {name: 'same', valueBase64: 'wyg='}, {name: 'lines', value: 'a\r\nb'}];
+    const original = {keyBase64: 'wyg=', value: `\n9007199254740993\r\n${'x'.repeat(40_000)}\r\nend\n`, headers};
+    await cluster.call('POST /v1/topics/written/partitions/0/records', {records: [original]});
+    await open(page, 'records', {topic: 'written', record: '0-0'});
+    await press(page, 'Edit and send');
+    const dialog = page.getByRole('dialog');
+
+    await dialog.getByLabel('Value', {exact: true}).press('Control+Home');
+    await page.keyboard.type('new');
+    await press(dialog, 'Send');
+
+    await see(page, 'Appended written/0@1.');
+    assert.deepEqual(await last('written', 0), {...original, value: `new${original.value}`});
+  });
+
+  inBrowser('goes from a dead letter back to the partition that the dialog names', async page => {
+    const marks = Object.entries({topic: 'written', partition: '1', offset: '0', group: 'billing', reason: 'failed', attempts: '3', cause: markup('cause')});
+    await createTopic(cluster, 'letters', [{key: 'ann', value: 'poison', headers: marks.map(([name, value]) => ({name: `quorate.dead.${name}`, value}))}]);
+    await open(page, 'records', {topic: 'letters'});
+    await see(table(page, 'Records'), markup('cause'));
+    await follow(page, '0@0');
+
+    await press(page, 'Resend');
+    await see(page.getByRole('dialog'), 'Writes to written/1');
+    await assertAccessible(page);
+    await press(page.getByRole('dialog'), 'Resend');
+
+    await see(page, 'Appended written/1@0.');
+    assert.deepEqual(await last('written', 1), {key: 'ann', value: 'poison', headers: [{name: 'quorate.resent-for', value: 'billing'}]});
+    await follow(page, 'written/1@0');
+    await see(page.getByRole('region', {name: 'written/1@0'}), 'poison');
+  });
+});
+
+describe('a topic', () => {
+  inBrowser('is found by a part of its name, and shows who reads it and its traffic', async page => {
+    await open(page, 'topics', {name: 'RDER'});
+    assert.deepEqual(await table(page, 'Topics').getByRole('cell').getByRole('link').textContent(), 'orders');
+
+    await follow(page, 'orders');
+
+    assert.equal(await table(page, 'Consumer groups').getByRole('row').nth(1).getByRole('link').first().textContent(), 'billing');
+    await see(page.locator('.chart').first(), /peak [\d.]+ records\/s/);
   });
 });
 
@@ -309,8 +401,8 @@ describe('numbers of 64 bits stay exact', () => {
     await see(valueOf(page, 'Timestamp'), timestampMs);
     assert.equal(await page.getByRole('group', {name: 'Value', exact: true}).textContent(), '{\n  "id": 9007199254740993,\n  "most": 18446744073709551615\n}');
 
-    await press(page, 'Append again');
-    await press(page.getByRole('dialog'), 'Append again');
+    await press(page, 'Edit and send');
+    await press(page.getByRole('dialog'), 'Send');
 
     await see(page, 'Appended numbers/0@1.');
     const {records: [, copy]} = await cluster.call('GET /v1/topics/numbers/search');
@@ -401,9 +493,9 @@ describe('an answer that is lacking or late', () => {
   inBrowser('a list whose new filter gets no answer does not show the rows of the old one', async page => {
     await open(page, 'topics');
     await table(page, 'Topics').waitFor();
-    await page.route(/prefix=zz/, refuse('NO_LEADER', 'there is no leader'));
+    await page.route(/contains=zz/, refuse('NO_LEADER', 'there is no leader'));
 
-    await page.getByLabel('Name begins with').fill('zz');
+    await page.getByLabel('Name contains').fill('zz');
 
     await see(page, 'There is no leader. The console keeps trying.');
     assert.equal(await table(page, 'Topics').count(), 0);

@@ -174,6 +174,41 @@ describe('a user with one topic', () => {
   });
 });
 
+describe('a namespace', () => {
+  const ada = {user: 'ada', password: 'a third long password'};
+
+  before(() => cluster.call('POST /v1/users', ada));
+
+  inBrowser('is created by an administrator of the cluster, and is the first screen of its own, who may set only its defaults', async page => {
+    const dialog = page.getByRole('dialog');
+    await openAs(page, root, 'namespaces');
+    await press(page, 'Create namespace');
+    for (const [label, text] of [['Prefix', 'shop.'], ['Replicas', '7'], ['Administrators', 'ada']]) {
+      await dialog.getByRole('textbox', {name: new RegExp(`^${label}`)}).fill(text);
+    }
+    await press(dialog, 'Create namespace');
+    await heading(page, 'shop.').waitFor();
+    await press(page, 'Log out');
+
+    await openAs(page, ada, '');
+    await press(page, 'Change defaults');
+    await dialog.getByLabel('Partitions').fill('2');
+    await press(dialog, 'Change defaults');
+    await see(page, 'Changed the defaults.');
+    await press(page, 'Create topic');
+    await dialog.getByLabel(/^Name/).fill('shop.orders');
+    await press(dialog, 'Create topic');
+    await see(page, '2 partitions of 3 replicas');
+    await follow(page, 'Overview');
+
+    await see(page, 'Near its limit of replicas');
+    await see(table(page, 'Topics'), 'shop.orders');
+    await page.getByRole('button', {name: 'Change limits', disabled: true}).waitFor();
+    await assertAccessible(page);
+    assert.equal(await page.getByText('You may not see this').count(), 0);
+  });
+});
+
 describe('on the screen Access, markup stays text and each view passes axe', () => {
   before(async () => {
     await cluster.call('POST /v1/users', {user: 'eve', sans: [`uri:urn:${markup('san').replaceAll(' ', '/')}`]});

@@ -5,6 +5,7 @@ import {keepSession} from './core/session.js';
 import {access} from './screens/access.js';
 import {faults} from './screens/faults.js';
 import {groups} from './screens/groups.js';
+import {hasNamespaces, home, namespaces} from './screens/namespaces.js';
 import {nodes} from './screens/nodes.js';
 import {overview} from './screens/overview.js';
 import {records} from './screens/records.js';
@@ -14,11 +15,12 @@ import {shell} from './ui/shell.js';
 
 /** In the order of the navigation. @type {import('./ui/shell.js').Screen[]} */
 const SCREENS = [
-  {path: '', title: 'Overview', icon: 'overview', view: overview},
+  {path: '', title: 'Overview', icon: 'overview', view: () => home() ?? overview()},
   {path: 'timeline', title: 'Timeline', icon: 'timeline', view: timeline},
   {path: 'topics', title: 'Topics', icon: 'topics', view: topics},
   {path: 'records', title: 'Records', icon: 'records', view: records},
   {path: 'groups', title: 'Groups', icon: 'groups', view: groups},
+  {path: 'namespaces', title: 'Namespaces', icon: 'namespaces', view: namespaces, exists: hasNamespaces},
   {path: 'nodes', title: 'Nodes', icon: 'nodes', view: nodes},
   {path: 'access', title: 'Access', icon: 'access', view: access},
   {path: 'faults', title: 'Faults', icon: 'faults', view: faults, exists: () => connection.dev},

@@ -3,6 +3,7 @@
 /** Deeper nesting would be mostly indentation. */
 const MAX_DEPTH = 32;
 const HEX_COLUMNS = 8;
+const NUMBER_BYTES = 16;
 const JSON_TOKEN = /[ \t\r\n]*(?:("(?:[^"\\\n]|\\.)*")|([{}[\],:])|(-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null))/y;
 /** What a cut may leave of a token. */
 const CUT_TOKEN = /^[ \t\r\n]*(?:"(?:[^"\\\n]|\\.)*\\?|[-+.eE]{0,2}|t|tru?|f|fa|fals?|n|nul?)$/;
@@ -19,6 +20,12 @@ export function bytesOf(text, base64) {
   }
   return all;
 }
+
+/** @param {Uint8Array} all */
+export const toBase64 = all => btoa(Array.from(all, byte => String.fromCharCode(byte)).join(''));
+
+/** A small number is valid text too, but its zero bytes read better as hex. Returns the base64 of what is shown so. @param {string | null | undefined} text @param {string | undefined} base64 */
+export const asBinary = (text, base64) => base64 ?? (text?.includes('\0') && text.length <= NUMBER_BYTES ? toBase64(bytesOf(text, undefined)) : undefined);
 
 /**
  * Typed bytes in the base64 that the node takes. Returns undefined if the text does not have the form.
@@ -42,7 +49,7 @@ export function base64Of(text, form) {
 export const hexPrefix = (base64, most) => hex(bytesOf('', base64.slice(0, 4 * Math.ceil(most / 3))).subarray(0, most));
 
 /** @param {Uint8Array} some */
-const hex = some => Array.from(some, byte => byte.toString(16).padStart(2, '0')).join(' ');
+export const hex = some => Array.from(some, byte => byte.toString(16).padStart(2, '0')).join(' ');
 
 /** Lines of position, bytes and letters, short enough for a phone. @param {Uint8Array} all @param {number} from @param {number} until */
 export function hexDump(all, from, until) {
@@ -71,7 +78,7 @@ export function textOf(all, from, until) {
  * @returns {Token[] | undefined}
  */
 export function indentJson(text, cut) {
-  if (!/^[ \t\r\n]*[{[]/.test(text) || !(cut || isJson(text))) {
+  if (!/^[ \t\r\n]*[{[]/.test(text) || (!cut && flawOfJson(text))) {
     return undefined;
   }
   /** @type {Token[]} */
@@ -102,12 +109,50 @@ export function indentJson(text, cut) {
   return CUT_TOKEN.test(rest) ? [...tokens, {kind: 'string', text: rest.trimStart()}] : undefined;
 }
 
-/** @param {string} text */
-function isJson(text) {
+/** Says why a text is no JSON; empty if it is. @param {string} text */
+export function flawOfJson(text) {
   try {
     JSON.parse(text);
-    return true;
-  } catch {
-    return false;
+    return '';
+  } catch (failure) {
+    return /** @type {SyntaxError} */ (failure).message;
   }
 }
+
+/**
+ * The fields of JSON by their paths, such as `.items.0.price`, each as it was written. Of a text that is cut, it has the whole fields.
+ *
+ * @param {string} text
+ * @returns {Map<string, string>}
+ */
+export function jsonFields(text) {
+  const fields = new Map();
+  /** The objects and arrays that are open. `name` is that of the present member, and `from` where its value begins. */
+  const open = /** @type {{path: string, name?: string | number, from?: number}[]} */ ([]);
+  JSON_TOKEN.lastIndex = 0;
+  for (let match = JSON_TOKEN.exec(text); match && open.length <= MAX_DEPTH; match = JSON_TOKEN.exec(text)) {
+    const [, string, mark] = match;
+    const owner = open.at(-1);
+    const path = owner ? `${owner.path}.${owner.name}` : '';
+    if (owner && (mark === ',' || mark === '}' || mark === ']')) {
+      if (owner.from !== undefined) {
+        fields.set(path, text.slice(owner.from, match.index).trim());
+      }
+      Object.assign(owner, {name: typeof owner.name === 'number' ? owner.name + 1 : undefined, from: undefined});
+      open.length -= mark === ',' ? 0 : 1;
+    } else if (owner && owner.name === undefined) {
+      owner.name = unquoted(string ?? '');
+    } else if (owner && mark !== ':') {
+      owner.from ??= match.index;
+    }
+    if (mark === '{' || mark === '[') {
+      open.push({path, name: mark === '[' ? 0 : undefined});
+    } else if (open.length === 0) {
+      break;
+    }
+  }
+  return fields;
+}
+
+/** A string of JSON without its quotes and escapes. Other JSON stays as it is. @param {string} json @returns {string} */
+export const unquoted = json => (json.startsWith('"') && !flawOfJson(json) ? JSON.parse(json) : json);

@@ -45,6 +45,9 @@ export function ago(ms) {
 /** @param {number} value */
 const pad = (value, digits = 2) => String(value).padStart(digits, '0');
 
+/** The zone of all times that the page shows, such as Europe/Berlin. */
+export const ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+
 /** The local time of day: 14:03:07, or 14:03:07.250. @param {Numeric} ms since 1970 */
 export function clock(ms, {millis = false} = {}) {
   const at = new Date(Number(ms));

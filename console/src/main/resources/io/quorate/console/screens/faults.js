@@ -109,7 +109,7 @@ function counters({running, recordsPerSecond, acknowledged, readBack, lost, dupl
   const verdict = (/** @type {number} */ wrong) => (wrong > 0 ? 'bad' : readBack > 0 ? 'ok' : undefined);
   const waits = running && pauseMs >= 500;
   return figures([
-    {label: 'Acknowledged', value: count(acknowledged), note: failed > 0 ? `${count(failed)} got no answer` : running ? `${count(recordsPerSecond)} records a second` : 'the writer rests'},
+    {label: 'Acknowledged', value: count(acknowledged), note: failed > 0 ? `${count(failed)} got no answer` : running ? `${count(recordsPerSecond)} records a second` : 'the writer is stopped'},
     {label: 'Read back', value: count(readBack), note: acknowledged > 0 && readBack + lost === 0 ? 'no check has ended yet' : 'each at its offset'},
     {label: 'Lost', value: count(lost), tone: verdict(lost), note: running || acknowledged === 0 ? 'acknowledged, then missing' : 'until the writer stopped'},
     {label: 'Duplicated', value: count(duplicated), tone: verdict(duplicated), note: 'stored more than once'},
@@ -125,7 +125,7 @@ function victim({nodeId, state, isolated}, leads) {
     {look: `small ${['restart', 'resume', 'heal'].includes(verb) ? 'primary' : ''}`, name: verb === 'heal' ? 'Heal all nodes' : `${label} node ${nodeId}`},
   );
   const dead = state === 'dead';
-  const word = dead ? status('bad', 'Dead') : state === 'paused' ? status('warn', 'Paused') : isolated ? status('warn', 'Isolated') : status('ok', leads ? 'Leads' : 'Runs');
+  const word = dead ? status('bad', 'Dead') : state === 'paused' ? status('warn', 'Paused') : isolated ? status('warn', 'Isolated') : status('ok', leads ? 'Leads' : 'Running');
   return html`
     <li>
       <div class="row"><strong>Node ${nodeId}</strong>${word}</div>

@@ -4,8 +4,9 @@ import {count, plural} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
 import {query} from '../core/query.js';
 import {link, param} from '../core/router.js';
-import {filter, heading, nodeLink, none, notice, panel, tag, topicLink} from '../ui/parts.js';
-import {empty, loaded, noneYet} from '../ui/states.js';
+import {nameFilter, noMatch, wantedNames} from '../ui/names.js';
+import {heading, nodeLink, none, notice, panel, tag, topicLink} from '../ui/parts.js';
+import {loaded, noneYet} from '../ui/states.js';
 import {pager, table} from '../ui/table.js';
 import {groupScreen, groupState, unknown} from './group.js';
 
@@ -16,23 +17,20 @@ export function groups([name]) {
   if (name !== undefined) {
     return groupScreen(name);
   }
-  const prefix = param('prefix');
   const sortedBy = param('sort') === 'name' ? 'name' : 'lag';
   const sort = sortedBy === 'name' ? 'LIST_ORDER_NAME' : 'LIST_ORDER_LAG';
-  const source = query('GET /v1/summaries/groups', {prefix, sort, cursor: param('cursor'), limit: 50}, {everyMs: 3_000, slot: 'groups'});
+  const source = query('GET /v1/summaries/groups', {...wantedNames(), sort, cursor: param('cursor'), limit: 50}, {everyMs: 3_000, slot: 'groups'});
   const body = loaded(source, ({groups: rows, total, nextCursor, missingCoordinators}) => html`
     ${missingCoordinators > 0 ? html`<div class="padded">${notice('warn', html`Groups may be missing: no answer from ${plural(missingCoordinators, 'partition')} of ${topicLink('@groups')}.`)}</div>` : nothing}
-    ${total > 0 ? html`${groupTable(rows, sortedBy)}${pager(plural(total, 'group'), nextCursor)}` : missingCoordinators > 0 ? nothing : noGroups(prefix)}`);
-  return html`${heading('Groups')}${panel('Consumer groups', body, {tools: filter('Name begins with', 'prefix')})}`;
+    ${total > 0 ? html`${groupTable(rows, sortedBy)}${pager(plural(total, 'group'), nextCursor)}` : missingCoordinators > 0 ? nothing : noGroups()}`);
+  return html`${heading('Groups')}${panel('Consumer groups', body, {tools: nameFilter()})}`;
 }
 
-/** @param {string} prefix */
-const noGroups = prefix => (prefix
-  ? empty(`No group begins with “${prefix}”`)
-  : noneYet('group', 'The members of a group share the partitions of a topic, and the group keeps their offsets. The first reader creates it:', quorate('read', ['TOPIC'], {group: 'billing'})));
+const noGroups = () => (noMatch('group')
+  ?? noneYet('group', 'The members of a group share the partitions of a topic, and the group keeps their offsets. The first reader creates it:', quorate('read', ['TOPIC'], {group: 'billing'})));
 
-/** @param {Api['GroupSummary'][]} summaries @param {string} sortedBy */
-const groupTable = (summaries, sortedBy) => table({
+/** @param {Api['GroupSummary'][]} summaries @param {string} [sortedBy] */
+export const groupTable = (summaries, sortedBy) => table({
   label: 'Consumer groups',
   rows: summaries.flatMap(({group, ...more}) => (group ? [{...group, ...more}] : [])),
   sortedBy,

@@ -1,9 +1,9 @@
 // A page of partitions, as a grid and as a table.
-import {about, bytes, capital, count, plural, words} from '../core/format.js';
+import {about, capital, count, plural, words} from '../core/format.js';
 import {html, nothing, repeat} from '../core/html.js';
 import {query} from '../core/query.js';
 import {link, param} from '../core/router.js';
-import {health, silence, toneOf} from '../ui/health.js';
+import {health, silence, sizeOfLog, toneOf} from '../ui/health.js';
 import {icon} from '../ui/icons.js';
 import {nodeLink, none, panel, partitionLink} from '../ui/parts.js';
 import {empty, loaded} from '../ui/states.js';
@@ -20,7 +20,7 @@ export function order(otherwise) {
   return {name, sort: ORDERS[name]};
 }
 
-/** @param {string} title @param {{topic?: string, prefix?: string, nodeId?: number}} which @param {View} [tools] */
+/** @param {string} title @param {{topic?: string, prefix?: string, contains?: string, nodeId?: number}} which @param {View} [tools] */
 export function partitionList(title, which, tools) {
   const {name: sortedBy, sort} = order('health');
   const source = query('GET /v1/summaries/partitions', {...which, sort, cursor: param('cursor'), limit: 100}, {everyMs: 3_000, slot: `partitions ${which.topic} ${which.nodeId}`});
@@ -48,11 +48,11 @@ const rows = (partitions, sortedBy) => table({
   key: each => each.groupId,
   columns: [
     {title: 'Partition', sort: 'name', cell: each => html`<span class="name">${partitionLink(each.topic, each.partition)}</span>`},
-    {title: 'Health', sort: 'health', cell: each => health(each.health, each.remark)},
+    {title: 'Health', sort: 'health', look: 'beside', cell: each => health(each.health, each.remark)},
     {title: 'Leader', cell: each => (each.leaderId ? nodeLink(each.leaderId) : none)},
     {title: 'Replicas', cell: each => html`<span class="replica-ids">${[...new Set([...each.replicas, ...each.leaving])].map(id => replica(each, id))}</span>`},
     {title: 'Next offset', kind: 'number', cell: each => (each.highWatermark ? count(each.highWatermark) : none)},
-    {title: 'Size', sort: 'bytes', kind: 'number', cell: each => (each.bytes ? bytes(each.bytes) : none)},
+    {title: 'Size', sort: 'bytes', kind: 'number', cell: sizeOfLog},
     {title: 'Records/s', sort: 'rate', kind: 'number', cell: each => about(each.appendRecordsPerSecond)},
   ],
 });

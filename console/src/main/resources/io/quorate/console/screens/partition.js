@@ -8,7 +8,7 @@ import {link, param} from '../core/router.js';
 import {actionButton} from '../ui/action.js';
 import {generationsOf, generationTable} from '../ui/elections.js';
 import {storyLink} from '../ui/events.js';
-import {explained, health, silence} from '../ui/health.js';
+import {explained, health, silence, sizeOfLog} from '../ui/health.js';
 import {icon} from '../ui/icons.js';
 import {logs, reported, roleOf} from '../ui/logs.js';
 import {choices, command, figures, heading, nodeLink, none, panel, tag} from '../ui/parts.js';
@@ -32,11 +32,11 @@ export function partitionScreen(topic, partition) {
   const actions = html`
     <a class="button" href=${link(['records'], {topic, partition})}>${icon('records')}Records</a>
     ${storyOf ? html`<a class="button" href=${link(['timeline'], {topic, partition})}>${icon('timeline')}Timeline</a>` : nothing}
-    ${move(summary)}${trim(summary)}`;
+    ${move(summary)}${topic.startsWith('@') ? nothing : trim(summary)}`;
   return html`
     ${heading(`${topic}/${partition}`, {about: html`${health(summary.health, summary.remark)}<span>${plural(summary.replicas.length, 'replica')}</span>`, actions})}
     ${loaded(source, present => html`
-      <div class="panel">${numbers(summary)}</div>
+      <div class="panel">${numbers(summary, sizeOfLog(summary))}</div>
       <div class="split explained-first">
         <div class="stack">
           ${panel('Replicas', html`${logs(present, generations, param('zoom') === 'end' ? END_RECORDS : undefined)}${replicaTable(present)}`,
@@ -49,11 +49,11 @@ export function partitionScreen(topic, partition) {
 }
 
 /** @param {Api['PartitionSummary']} summary */
-const numbers = ({leaderId, generation, lowWatermark, highWatermark, oldestTransaction, bytes: size, appendRecordsPerSecond, appendBytesPerSecond}) => figures([
+const numbers = ({leaderId, generation, lowWatermark, highWatermark, oldestTransaction, appendRecordsPerSecond, appendBytesPerSecond}, /** @type {View} */ size) => figures([
   {label: 'Leader', value: leaderId ? `Node ${leaderId}` : 'None', tone: leaderId ? undefined : 'bad', note: `generation ${generation}`},
   {label: 'Records', value: highWatermark && lowWatermark ? count(BigInt(highWatermark) - BigInt(lowWatermark)) : none, note: lowWatermark && `from offset ${count(lowWatermark)}`},
   ...(oldestTransaction ? [{label: 'Stable offset', value: count(oldestTransaction.stableOffset), note: plural(oldestTransaction.openTransactions, 'open transaction')}] : []),
-  {label: 'Size', value: size ? bytes(size) : none, note: 'of one replica'},
+  {label: 'Size', value: size, note: 'of one replica'},
   {label: 'Records/s', value: about(appendRecordsPerSecond), note: `${bytes(appendBytesPerSecond)}/s`},
 ]);
 

@@ -1,6 +1,7 @@
 // One record, beside the list. A large value is loaded on request, and is shown in parts.
 import {call, Refusal} from '../core/api.js';
-import {bytesOf, hexDump, hexPrefix, indentJson, textOf} from '../core/content.js';
+import {asBinary, bytesOf, hexDump, hexPrefix, indentJson, textOf} from '../core/content.js';
+import {deadLetter, shortCause} from '../core/dead-letter.js';
 import {afterDraw} from '../core/draw.js';
 import {bytes, count, moment, plural} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
@@ -8,9 +9,9 @@ import {load} from '../core/query.js';
 import {go, link, linkWith, param, setParams} from '../core/router.js';
 import {storyLink} from '../ui/events.js';
 import {icon} from '../ui/icons.js';
-import {choices, copyButton, facts, notice, partitionLink, tag} from '../ui/parts.js';
+import {choices, copyButton, facts, notice, partitionLink, status, tag} from '../ui/parts.js';
 import {empty, loaded, needs} from '../ui/states.js';
-import {appendAgain, downloadValue} from './record-actions.js';
+import {downloadValue, editAndSend, resend} from './record-actions.js';
 
 export const SEARCH = 'GET /v1/topics/{topic}/search';
 
@@ -60,6 +61,9 @@ export async function fetchRecord(topic, {partition, offset}, {maxValueBytes, si
   throw new Refusal(404, {message: `the record ${topic}/${partition}@${offset} ${cause}`});
 }
 
+/** @param {string} topic @param {number} partition @param {string} offset */
+const recordLink = (topic, partition, offset) => link(['records'], {topic, partition, from: 'offset', offset, record: `${partition}-${offset}`});
+
 /** The record that the parameter `record` names. @param {Api['Topic']} topic */
 export function recordPanel(topic) {
   const [, number, offset] = /^(\d+)-(\d+)$/.exec(param('record')) ?? [];
@@ -75,7 +79,7 @@ export function recordPanel(topic) {
   };
   const source = () => load(`record ${name} ${maxValueBytes} ${consistency()}`, ask, {everyMs: Infinity, slot: `record ${name}`});
   const close = linkWith({record: '', part: ''});
-  const address = new URL(link(['records'], {topic: topic.name, partition, from: 'offset', offset, record: param('record')}), location.href);
+  const address = new URL(recordLink(topic.name, partition, offset), location.href);
   return html`
     <section id="record" class="panel" aria-labelledby="record-title" @keydown=${(/** @type {KeyboardEvent} */ event) => event.key === 'Escape' && go(close)}>
       <header>
@@ -97,27 +101,48 @@ afterDraw(() => {
   }
 });
 
-/** A key or header may be as large as a value. @param {string | undefined} text @param {string | undefined} base64 */
-function short(text = '', base64) {
+/** A key or header may be as large as a value. @param {string | undefined} text @param {string | undefined} binary */
+function short(text = '', binary) {
+  const base64 = asBinary(text, binary);
   const whole = base64 === undefined ? text.length <= SHORT_CHARS : base64.length <= 4 * (SHORT_CHARS / 16);
   const shown = base64 === undefined ? text.slice(0, SHORT_CHARS) : hexPrefix(base64, 3 * (SHORT_CHARS / 16));
   return html`${base64 === undefined ? nothing : html`${tag('hex')} `}<code>${shown}</code>${whole ? nothing : html` ${tag('cut')}`}`;
 }
 
+/** @param {string} word */
+const lacking = word => html`<span class="muted">${word}</span>`;
+
+/** @param {Api['TopicRecord']['headers']} headers */
+const headerList = headers => html`
+  <ul>
+    ${headers.slice(0, SHOWN_HEADERS).map(header => html`<li><span class="muted">${short(header.name, undefined)} =</span> ${header.value === null ? lacking('no value') : short(header.value, header.valueBase64)}</li>`)}
+    ${headers.length > SHOWN_HEADERS ? html`<li class="note">and ${count(headers.length - SHOWN_HEADERS)} more</li>` : nothing}
+  </ul>`;
+
+/** @param {string} topic @param {Api['TopicRecord']} record @param {import('../core/dead-letter.js').DeadLetter} letter */
+const deadLetterBox = (topic, record, letter) => html`
+  <div class="dead-letter">
+    <div class="row">${status('warn', 'Dead letter')}${resend(topic, record, letter)}</div>
+    ${facts([
+      ['Cause', letter.cause ? short(shortCause(letter.cause), undefined) : lacking('not given')],
+      ['Origin', html`<a href=${recordLink(letter.topic, letter.partition, letter.offset)}>${letter.topic}/${letter.partition}@${letter.offset}</a>`],
+      ['Given up by', letter.by.slice(0, SHORT_CHARS)],
+    ])}
+    ${letter.trace ? html`<details><summary class="note">Stack trace</summary><pre class="hex" tabindex="0" role="group" aria-label="Stack trace">${letter.trace.slice(0, PART_BYTES).replaceAll('\r\n', '\n')}</pre></details>` : nothing}
+    <details><summary class="note">The headers that say so</summary>${headerList(record.headers.filter(header => !letter.own.includes(header)))}</details>
+  </div>`;
+
 /** @param {Api['Topic']} topic @param {Api['TopicRecord']} record @param {Uint8Array} content */
 export function details(topic, record, content) {
   const {partition, generation, key, keyBase64, headers, timestampMs, appendTimeMs} = record;
-  const lacking = (/** @type {string} */ word) => html`<span class="muted">${word}</span>`;
-  const headerList = html`
-    <ul>
-      ${headers.slice(0, SHOWN_HEADERS).map(header => html`<li><span class="muted">${short(header.name, undefined)} =</span> ${header.value === null ? lacking('no value') : short(header.value, header.valueBase64)}</li>`)}
-      ${headers.length > SHOWN_HEADERS ? html`<li class="note">and ${count(headers.length - SHOWN_HEADERS)} more</li>` : nothing}
-    </ul>`;
+  const letter = deadLetter(headers);
+  const own = letter?.own ?? headers;
   return html`
     ${isLost(record) ? html`<div class="padded">${notice('bad', 'This record is lost. It was damaged on all replicas, and an operator has given it up.')}</div>` : nothing}
+    ${letter ? deadLetterBox(topic.name, record, letter) : nothing}
     ${facts([
       ['Key', (key ?? keyBase64) === undefined ? lacking('none') : key === '' ? lacking('empty') : short(key, keyBase64)],
-      ['Headers', headers.length === 0 ? lacking('none') : headerList],
+      ['Headers', own.length === 0 ? lacking('none') : headerList(own)],
       ['Appended', moment(appendTimeMs, {millis: true})],
       ['Timestamp', timestampMs === '0' ? lacking('none') : html`${moment(timestampMs, {millis: true})} <span class="note">by its producer</span>`],
       ['Written in', html`${partitionLink(topic.name, partition)}, <a href=${storyLink(topic.name, partition, generation)}>generation ${generation}</a>`],
@@ -125,7 +150,7 @@ export function details(topic, record, content) {
     ${content.length === 0 ? empty(record.value === null ? 'No value' : 'An empty value') : value(record, content)}
     <footer class="pager">
       ${content.length > 0 ? downloadValue(topic.name, record) : nothing}
-      ${topic.name.startsWith('@') || isLost(record) ? nothing : appendAgain(topic, record)}
+      ${topic.name.startsWith('@') || isLost(record) ? nothing : editAndSend(topic, record)}
     </footer>`;
 }
 

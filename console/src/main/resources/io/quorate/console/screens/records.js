@@ -1,22 +1,25 @@
 // The records of a topic: pages in both directions, a search, and a tail.
 import {curl, quorate} from '../core/commands.js';
-import {base64Of, hexPrefix} from '../core/content.js';
-import {bytes, count, moment, plural, sentence} from '../core/format.js';
+import {base64Of} from '../core/content.js';
+import {count, plural, sentence} from '../core/format.js';
 import {html, nothing, verbatim} from '../core/html.js';
 import {isPaused, latest, load, query, refresh} from '../core/query.js';
 import {go, link, linkWith, param} from '../core/router.js';
 import {advance, FIRST_ROWS, TAIL_ROWS} from '../core/tail.js';
-import {atLeast} from '../ui/health.js';
+import {atLeast, sizeOf} from '../ui/health.js';
 import {icon} from '../ui/icons.js';
-import {choices, command, filter, heading, none, notice, panel, status, tag, topicLink} from '../ui/parts.js';
+import {choices, command, heading, notice, panel, status, tag, topicLink} from '../ui/parts.js';
+import {nameFilter, noMatch, wantedNames, wantsInternal} from '../ui/names.js';
 import {broken, empty, loaded, needs, noneYet} from '../ui/states.js';
 import {pager, table} from '../ui/table.js';
-import {consistency, isLost, recordPanel, SEARCH, searchRecords} from './record.js';
+import {consistency, recordPanel, SEARCH, searchRecords} from './record.js';
 import {append, downloadRecords} from './record-actions.js';
+import {isByTimestamp, recordTable, showsFields, tableBar} from './record-table.js';
 
 const PAGE_ROWS = 50;
 const LIST_VALUE_BYTES = 2_048;
-const LINE_CHARS = 240;
+/** A page of such values still fits into one answer. */
+const FIELDS_VALUE_BYTES = 32_768;
 const SCAN_MS = 2_000;
 const FIRST_PAGE = {cursor: '', back: '', record: ''};
 
@@ -24,13 +27,7 @@ const FIRST_PAGE = {cursor: '', back: '', record: ''};
 const STARTS = [['end', 'Newest'], ['start', 'Oldest'], ['offset', 'Offset'], ['time', 'Time'], ['tail', 'Tail']];
 
 /** @type {[string, string][]} */
-const TIMES = [['', 'Append time'], ['timestamp', 'Timestamp']];
-
-/** @type {[string, string][]} */
 export const KEY_FORMS = [['', 'Text'], ['hex', 'Hex'], ['base64', 'Base64']];
-
-/** Whether the time that the records begin with is the one from their producers. */
-const isByTimestamp = () => param('from') === 'time' && param('by') === 'timestamp';
 
 /** @typedef {RequestOf<typeof SEARCH>} Search */
 
@@ -49,9 +46,8 @@ export function records() {
 }
 
 function topicChoice() {
-  const prefix = param('prefix');
-  const source = query('GET /v1/summaries/topics', {prefix, cursor: param('cursor'), limit: PAGE_ROWS, internal: prefix.startsWith('@')}, {slot: 'topics'});
-  const without = prefix ? empty(`No topic begins with “${prefix}”`) : noneYet('topic', 'Records live in topics. Create the first:', quorate('topic create', ['orders']));
+  const source = query('GET /v1/summaries/topics', {...wantedNames(), cursor: param('cursor'), limit: PAGE_ROWS, internal: wantsInternal()}, {slot: 'topics'});
+  const without = noMatch('topic') ?? noneYet('topic', 'Records live in topics. Create the first:', quorate('topic create', ['orders']));
   return panel('Choose a topic', loaded(source, ({topics, total, nextCursor}) => (total === 0 ? without : html`
     ${table({
       label: 'Topics',
@@ -61,10 +57,10 @@ function topicChoice() {
         {title: 'Topic', kind: 'wide', cell: topic => html`<a href=${link(['records'], {topic: topic.name})}>${topic.name}</a>`},
         {title: 'Partitions', kind: 'number', cell: topic => count(topic.partitions?.total ?? 0)},
         {title: 'Records', kind: 'number', cell: topic => html`${atLeast(topic)}${count(topic.records)}`},
-        {title: 'Size', kind: 'number', cell: topic => html`${atLeast(topic)}${bytes(topic.bytes)}`},
+        {title: 'Size', kind: 'number', cell: sizeOf},
       ],
     })}
-    ${pager(plural(total, 'topic'), nextCursor)}`)), {tools: filter('Name begins with', 'prefix')});
+    ${pager(plural(total, 'topic'), nextCursor)}`)), {tools: nameFilter()});
 }
 
 /** @param {Api['Topic']} topic */
@@ -80,7 +76,7 @@ function recordList(topic) {
     keyBase64,
     contains: param('value') || undefined,
     header: param('header') ? [param('header')] : undefined,
-    maxValueBytes: LIST_VALUE_BYTES,
+    maxValueBytes: showsFields() ? FIELDS_VALUE_BYTES : LIST_VALUE_BYTES,
     maxScanMs: SCAN_MS,
     consistency: consistency(),
   };
@@ -116,9 +112,9 @@ function searchForm(topic, from) {
   const last = topic.partitions.length - 1;
   return html`
     <form id="search-records" role="search" aria-label="Records" @submit=${onSubmit}>
-      <div class="field"><span>Begin with</span>${choices('Begin with', 'from', STARTS, {...FIRST_PAGE, offset: '', time: '', by: ''})}</div>
+      <div class="field"><span>Begin with</span>${choices('Begin with', 'from', STARTS, {...FIRST_PAGE, offset: '', time: ''})}</div>
       ${from === 'offset' ? field('offset', 'Offset', {pattern: '\\d+', placeholder: '0'}) : nothing}
-      ${from === 'time' ? html`${field('time', 'From', {type: 'datetime-local', start: localTime(param('time'))})}${select('by', 'By', TIMES)}` : nothing}
+      ${from === 'time' ? field('time', isByTimestamp() ? 'From timestamp' : 'From append time', {type: 'datetime-local', start: localTime(param('time'))}) : nothing}
       ${last > 0 || param('partition') ? field('partition', 'Partition', {pattern: '\\d+', placeholder: `0 to ${last}`}) : nothing}
       ${field('key', 'Key is')}
       ${select('keyForm', 'Key format', KEY_FORMS)}
@@ -161,7 +157,7 @@ function page(search, from) {
   // The previous page stays until this one arrives, so that its links keep the focus.
   const waiting = source.data?.key !== key;
   if (source.error && waiting) {
-    return failed(source.error);
+    return html`${isByTimestamp() ? tableBar([]) : nothing}${failed(source.error)}`;
   }
   return loaded(source, answer => {
     const rows = back ? answer.records.toReversed() : answer.records;
@@ -180,6 +176,7 @@ function page(search, from) {
     const [previous, next] = back ? [ahead, behind] : [behind, ahead];
     const searchOn = isFiltered(search) && !back && rows.length < PAGE_ROWS && ahead;
     return html`
+      ${total > 0n ? tableBar(rows) : nothing}
       <div aria-busy=${waiting}>
         ${gaps(answer.partitions)}
         ${rows.length > 0 ? recordTable(rows) : nothingFound(search, total === 0n && !partial, Boolean(ahead))}
@@ -215,6 +212,7 @@ function tail(topic, search) {
       ${rows.length > 0 ? downloadRecords(search.topic, rows) : nothing}
       <a class="button" href=${linkWith({paused: !isPaused()})}>${icon(isPaused() ? 'play' : 'pause')}${isPaused() ? 'Resume' : 'Pause'}</a>
     </div>
+    ${tableBar(rows)}
     ${gaps(partitions)}
     ${rows.length > 0 ? recordTable(rows) : empty('Waiting for records', isFiltered(search) ? 'Those that match will appear here.' : 'They will appear here as they are committed.')}
     ${commands(search.contains === undefined && quorate('tail', [place(search)], {last: FIRST_ROWS, key: typedKey(search), header: search.header, freshness: freshness(search)}))}`);
@@ -267,55 +265,3 @@ function readCommand(request) {
 /** @param {(string | false)[]} all */
 const commands = (...all) => (all.some(Boolean) ? html`
   <details class="terminal"><summary class="note">The same in a terminal</summary>${all.map(each => (each ? command(each) : nothing))}</details>` : nothing);
-
-/** The beginning of a key or value, on one line. @param {string | undefined} text @param {string | undefined} base64 */
-const line = (text, base64) => (base64 === undefined
-  ? html`<code>${text?.slice(0, LINE_CHARS).replace(/\r?\n\s*/g, ' ↵ ')}</code>`
-  : html`${tag('hex')}<code class="muted">${hexPrefix(base64, LINE_CHARS / 3)}</code>`);
-
-/** @param {Api['TopicRecord']} record */
-function valueCell(record) {
-  const {value, valueBase64, valueSizeBytes} = record;
-  if (isLost(record)) {
-    return status('bad', 'Lost');
-  }
-  const content = value === null || value === '' ? html`<span class="muted">${value === null ? 'no value' : 'empty'}</span>` : line(value, valueBase64);
-  return html`<div class="line">${content}${valueSizeBytes ? tag(bytes(valueSizeBytes)) : nothing}</div>`;
-}
-
-/** @param {Api['TopicRecord']} record */
-const timestampCell = ({timestampMs}) => (timestampMs === '0' ? none : html`<span class="muted nowrap">${moment(timestampMs, {millis: true})}</span>`);
-
-/** A tail draws a thousand rows several times a second, and most of them are as they were. @type {WeakMap<Api['TopicRecord'], Record<'time' | 'key' | 'value', View>>} */
-const drawn = new WeakMap();
-
-/** @param {Api['TopicRecord']} record */
-function cells(record) {
-  const known = drawn.get(record) ?? {
-    time: html`<span class="muted nowrap">${moment(record.appendTimeMs, {millis: true})}</span>`,
-    key: (record.key ?? record.keyBase64) === undefined ? none : html`<div class="line">${line(record.key, record.keyBase64)}</div>`,
-    value: valueCell(record),
-  };
-  drawn.set(record, known);
-  return known;
-}
-
-/** @param {Api['TopicRecord'][]} rows */
-function recordTable(rows) {
-  const id = (/** @type {Api['TopicRecord']} */ {partition, offset}) => `${partition}-${offset}`;
-  const opened = param('record');
-  const here = linkWith({record: '', part: ''});
-  return table({
-    label: 'Records',
-    rows,
-    key: id,
-    selected: record => id(record) === opened,
-    columns: [
-      {title: 'Partition@offset', cell: record => html`<a href="${here}&record=${id(record)}"><span class="muted">${record.partition}@</span>${record.offset}</a>`},
-      isByTimestamp() ? {title: 'Timestamp', cell: timestampCell} : {title: 'Appended', cell: record => cells(record).time},
-      {title: 'Key', cell: record => cells(record).key},
-      {title: 'Value', kind: 'wide', cell: record => cells(record).value},
-      {title: 'Generation', kind: 'number', cell: record => record.generation},
-    ],
-  });
-}

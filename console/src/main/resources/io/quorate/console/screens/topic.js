@@ -6,12 +6,14 @@ import {query} from '../core/query.js';
 import {go, link} from '../core/router.js';
 import {DURATION, limit, problemOfLimit, SIZE, written} from '../core/units.js';
 import {actionButton} from '../ui/action.js';
-import {explained, findings, health} from '../ui/health.js';
+import {chart} from '../ui/chart.js';
+import {explained, findings, health, silence, sizeOf} from '../ui/health.js';
 import {icon} from '../ui/icons.js';
 import {figures, heading, none, panel, tag} from '../ui/parts.js';
-import {loaded} from '../ui/states.js';
+import {empty, loaded} from '../ui/states.js';
 import {table} from '../ui/table.js';
 import {compactionPanel, LAGS, lagsOf, stricterCompaction} from './compaction.js';
+import {someGroups} from './group-excerpt.js';
 import {keyLookup} from './key-lookup.js';
 import {partitionList} from './partition-list.js';
 import {priceOfCompaction, priceOfReplicas, priceOfRetention, priceOfTopic} from './prices.js';
@@ -24,17 +26,27 @@ const LONGEST = String((1n << 63n) - 1n);
 /** @type {import('../ui/action.js').Field[]} */
 export const RETENTION_FIELDS = [
   {name: 'retention.ms', label: 'Keep records for', placeholder: 'ever', hint: 'Such as 12h or 7d.', half: true, check: text => problemOfLimit(DURATION, text.trim())},
-  {name: 'retention.bytes', label: 'Keep of each partition', placeholder: 'everything', hint: 'Such as 10GiB.', half: true, check: text => problemOfLimit(SIZE, text.trim())},
+  {name: 'retention.bytes', label: 'Size limit of a partition', placeholder: 'none', hint: 'Such as 10GiB.', half: true, check: text => problemOfLimit(SIZE, text.trim())},
 ];
 
+/** @type {import('../ui/action.js').Field} */
+export const OTHER_SETTINGS = {
+  name: 'more', label: 'Other settings', type: 'lines', placeholder: 'max.batch.bytes=1MiB', hint: 'One NAME=VALUE in each line. An empty value restores the default.',
+  // Only the fields check the units.
+  check: text => assignments(text).filter(([name]) => LIMITS.has(name)).map(([name]) => `Set ${name} in its field above.`).join(' '),
+};
+
 /** A setting with its unit: 7d. Empty for a limit that is none. @param {string} name @param {string} [stored] */
-function withUnit(name, stored = '0') {
+export function withUnit(name, stored = '0') {
   if (stored === LONGEST && !LIMITS.has(name)) {
     return 'no limit';
   }
   const measure = LIMITS.get(name) ?? (stored === '0' ? undefined : /^(max\.batch|segment)\.bytes$/.test(name) ? SIZE : LAGS.test(name) || name === 'segment.ms' ? DURATION : undefined);
   return !measure ? stored : stored === '0' ? '' : written(measure, stored);
 }
+
+/** @param {string} name @param {string} value */
+export const settingValue = (name, value) => (LIMITS.has(name) && value === '0' ? 'no limit' : value === '' ? none : html`<code>${withUnit(name, value)}</code>`);
 
 /** @param {Api['TopicSummary']} topic */
 export function retention({config: {retentionMs = '0', retentionBytes = '0'} = {}, compaction}) {
@@ -102,12 +114,37 @@ export function topicScreen(name) {
     ${heading(name, {about: shape, actions})}
     <div class="panel">${loaded(measured, () => summary && numbers(summary))}</div>
     ${summary && (summary.health !== 'HEALTH_HEALTHY' || summary.heldBackPartitions > 0) ? diagnosis(name) : nothing}
+    ${traffic(name, summary)}
+    ${name.startsWith('@') ? nothing : readers(name)}
     ${summary ? compactionPanel(summary) : nothing}
     ${summary ? tierPanel(summary) : nothing}
     ${topic && lagsOf(topic.settings) ? keyLookup(topic) : nothing}
     ${partitionList('Partitions', {topic: name})}
     ${panel('Settings', loaded(described, () => topic && settings(topic)))}`;
 }
+
+/** @type {[string, 'appendRecordsPerSecond' | 'appendBytesPerSecond' | 'readBytesPerSecond', (value: number) => string][]} */
+const SERIES = [
+  ['Appends', 'appendRecordsPerSecond', value => `${about(value)} records/s`],
+  ['Written', 'appendBytesPerSecond', value => `${bytes(value)}/s`],
+  ['Read', 'readBytesPerSecond', value => `${bytes(value)}/s`],
+];
+
+/** @param {string} topic @param {Api['TopicSummary']} [summary] its rates are newer than the last point */
+function traffic(topic, summary) {
+  const source = query('GET /v1/history', {topic, maxPoints: 180});
+  return panel('Traffic', loaded(source, ({points, stepMs, nowMs}) => html`<div class="charts three">${SERIES.map(([title, figure, format]) => chart({
+    title, format,
+    value: figure === 'readBytesPerSecond' ? points.at(-1)?.figures?.[figure] : summary?.[figure],
+    points: points.map(({timeMs, figures: all}) => ({timeMs: Number(timeMs), value: all?.[figure]})),
+    stepMs: Number(stepMs),
+    fromMs: Math.min(Number(points[0]?.timeMs ?? nowMs), Number(nowMs) - 60_000),
+    untilMs: Number(nowMs),
+  }))}</div>`), {note: silence(source.data?.coverage)});
+}
+
+/** @param {string} topic */
+const readers = topic => someGroups('Read by', {topic}, empty('No group reads this topic', 'Readers without a group, and groups that you may not describe, are not listed.'));
 
 /** @param {Api['TopicSummary']} summary */
 function tierPanel({bytes: local, tier, tierFindings}) {
@@ -122,8 +159,7 @@ function numbers(summary) {
   const lacking = summary.unmeasuredPartitions > 0 && `without ${plural(summary.unmeasuredPartitions, 'silent partition')}`;
   return figures([
     {label: 'Records', value: count(summary.records), note: lacking || 'that are kept'},
-    {label: 'Size', value: bytes(summary.bytes), note: lacking || 'of one copy'},
-    {label: 'Records/s', value: about(summary.appendRecordsPerSecond), note: `${bytes(summary.appendBytesPerSecond)}/s`},
+    {label: 'Size', value: sizeOf(summary), note: lacking || 'of one copy'},
     {label: 'Retention', value: retention(summary)},
   ]);
 }
@@ -138,7 +174,7 @@ const settings = ({settings: own, defaultSettings, settingNotes}) => table({
   key: ([name]) => name,
   columns: [
     {title: 'Name', cell: ([name]) => html`<code>${name}</code>`},
-    {title: 'Value', cell: ([name, value]) => (LIMITS.has(name) && value === '0' ? 'no limit' : html`<code>${withUnit(name, value)}</code>`)},
+    {title: 'Value', cell: ([name, value]) => settingValue(name, value)},
     {title: 'Source', cell: ([name]) => (Object.hasOwn(own, name) ? tag('this topic', 'accent') : html`<span class="muted">default</span>`)},
     {title: 'Note', kind: 'wide', cell: ([name]) => settingNotes[name] ?? none},
   ],
@@ -155,8 +191,9 @@ function alter(described) {
   const fewer = text => (Number(text) > 0 && (Number(text) | 1) < replicationFactor ? Number(text) | 1 : 0);
   /** @param {import('../ui/action.js').Values} value */
   const compacts = value => stricterCompaction(present, givenSettings(value, present));
-  /** Only the fields check the units. @param {string} text */
-  const check = text => assignments(text).filter(([name]) => LIMITS.has(name)).map(([name]) => `Set ${name} in its field above.`).join(' ');
+  /** @param {string} text */
+  const moves = text => (Number(text) > partitions.length
+    ? `Many keys move to another partition, so a reader may get their new records before their old ones.${lagsOf(present) ? ' Their values stay behind.' : ''} This cannot be undone.` : '');
   return actionButton({
     label: 'Change',
     title: `Change ${topic}`,
@@ -164,10 +201,10 @@ function alter(described) {
     rightFor: value => (givenSettings(value, present).some(([name]) => /^(retention\.|cleanup\.|compaction$)/.test(name) || (LAGS.test(name) && lagsOf(present)))
       ? {operation: 'delete', topic} : undefined),
     fields: [
-      {name: 'partitions', label: 'Partitions', value: String(partitions.length), required: true, pattern: '\\d+', hint: `The number can only grow.${lagsOf(present) ? ' That moves keys, and leaves their values behind.' : ''}`, half: true},
+      {name: 'partitions', label: 'Partitions', value: String(partitions.length), required: true, pattern: '\\d+', hint: 'The number can only grow.', warn: moves, half: true},
       {name: 'replicas', label: 'Replicas', value: String(replicationFactor), required: true, pattern: '\\d+', hint: 'An odd number.', half: true},
       ...RETENTION_FIELDS.map(field => ({...field, value: withUnit(field.name, present[field.name])})),
-      {name: 'more', label: 'Other settings', type: 'lines', placeholder: 'max.batch.bytes=1MiB', hint: 'One NAME=VALUE in each line. An empty value restores the default.', check},
+      OTHER_SETTINGS,
     ],
     destroys: value => fewer(value('replicas')) > 0 || stricterLimits(value, present) !== undefined || compacts(value) !== undefined,
     preview: value => {

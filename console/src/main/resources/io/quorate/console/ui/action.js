@@ -26,6 +26,7 @@ const RETRY_MS = 500;
  * @property {string} [hint]
  * @property {string} [pattern]
  * @property {(text: string) => string} [check] says what is wrong with the text; empty if nothing is
+ * @property {(text: string) => string} [warn] says what follows from a valid text, if the user might not expect it
  * @property {boolean} [required]
  * @property {boolean} [half] shares its row with the next field
  */
@@ -40,15 +41,17 @@ const RETRY_MS = 500;
  * @property {import('../core/session.js').Right} [right] without it, the button is disabled
  * @property {(value: Values) => import('../core/session.js').Right | undefined} [rightFor] a right that depends on the fields
  * @property {Field[]} [fields]
+ * @property {{view: (changed: () => void) => View, isValid: () => boolean}} [editor] fields with a state of their own, above the others
+ * @property {(value: Values) => View} [effect] what the present values will do, beside the buttons
  * @property {boolean} [danger] it always destroys something
  * @property {(value: Values) => boolean} [destroys] for an action that only some values make dangerous. Others need no preview and no name
  * @property {(value: Values) => boolean} [secret] whether a password or token travels
  * @property {string} [confirm] a name that the user must type
- * @property {R} route
+ * @property {R | ((value: Values) => R)} route
  * @property {(value: Values, requestId: string) => RequestOf<R>} request the id stays the same until a field changes
  * @property {(requestId: string) => Record<string, string>} [headers]
  * @property {(value: Values) => string} [command] absent if the command line cannot do this
- * @property {string} [curl] stands in for the request's own curl, if that would be too long to show
+ * @property {(value: Values) => string | undefined} [curl] stands in for the request's own curl, if that would be too long to show
  * @property {(value: Values) => string} [authorization] a login for this call alone, unless it is empty
  * @property {(value: Values) => Promise<View>} [preview] a dry run or the price, which the user sees before the change
  * @property {(answer: AnswerOf<R>, value: Values) => string} [done] returns the sentence that reports the success
@@ -103,7 +106,7 @@ export function ask(action) {
   open = {action, values, requestId: newRequestId()};
   draw();
   element()?.showModal();
-  /** @type {HTMLElement | null | undefined} */ (element()?.querySelector('input, select, textarea'))?.focus();
+  /** @type {HTMLElement | null | undefined} */ (element()?.querySelector(action.editor ? 'textarea, input' : 'input, select, textarea'))?.focus();
   if (action.danger && action.preview && !action.fields?.some(each => each.required)) {
     void submit(open);
   }
@@ -111,6 +114,15 @@ export function ask(action) {
 
 /** @param {Open} own @returns {Values} */
 const valuesOf = own => name => own.values.get(name) ?? '';
+
+/** @param {Action<any>} action @param {Values} value */
+const routeOf = ({route}, value) => (typeof route === 'function' ? route(value) : route);
+
+/** What was previewed or sent no longer holds. @param {Open} own */
+function onEdit(own) {
+  Object.assign(own, {error: undefined, preview: undefined, requestId: newRequestId()});
+  redraw();
+}
 
 /** @param {Open} own */
 const isHarmless = own => own.action.destroys?.(valuesOf(own)) === false;
@@ -168,7 +180,7 @@ async function submit(own) {
     own.sent = true;
     const login = action.authorization?.(value);
     const headers = {...action.headers?.(requestId), ...(login && {Authorization: login})};
-    const answer = await patiently(own, () => call(action.route, action.request(value, requestId), {headers}));
+    const answer = await patiently(own, () => call(routeOf(action, value), action.request(value, requestId), {headers}));
     refresh();
     own.result = action.result?.(answer);
     if (own.result === undefined) {
@@ -186,7 +198,9 @@ async function submit(own) {
     }
   } finally {
     Object.assign(own, {sending: false, waiting: undefined});
-    redraw();
+    draw();
+    // A long dialog may have its refusal out of sight.
+    element()?.querySelector('[role=alert] > .notice')?.scrollIntoView({block: 'nearest'});
   }
 }
 
@@ -208,7 +222,7 @@ function stateOf(own) {
   const {action} = own;
   const value = valuesOf(own);
   const lack = lacks(action.rightFor?.(value));
-  const valid = !action.fields?.some(({name, check}) => check?.(value(name)));
+  const valid = !action.fields?.some(({name, check}) => check?.(value(name))) && action.editor?.isValid() !== false;
   // The price comes first. Only then is the name asked for, and the command offered.
   const early = lacksPreview(own);
   const confirm = early || isHarmless(own) ? undefined : action.confirm;
@@ -237,7 +251,7 @@ function form(own) {
       <div class="stack">
         ${own.result ?? html`
           ${action.about ? html`<p class="muted">${action.about}</p>` : nothing}
-          ${fields.length > 0 ? html`<fieldset class="fields">${fields.map(each => field(own, each))}</fieldset>` : nothing}
+          ${fields.length > 0 ? html`<fieldset class="fields">${action.editor?.view(() => onEdit(own))}${fields.map(each => field(own, each))}</fieldset>` : nothing}
           ${location.protocol === 'http:' && action.secret?.(value) ? notice('warn', 'This page has no TLS, so the secret travels in plain text. The quorate command does this only with TLS.') : nothing}
           ${own.preview ?? nothing}
           ${confirm === undefined ? nothing : field(own, {name: 'confirm', label: `Type ${confirm} to confirm`})}
@@ -245,6 +259,7 @@ function form(own) {
         <div role="alert">${lack ? notice('warn', lack) : trouble(own)}</div>
       </div>
       <footer>
+        ${action.effect && valid && own.result === undefined ? html`<span>${action.effect(value)}</span>` : nothing}
         <button type="button" @click=${() => element()?.close()}>${own.result === undefined && !own.sending ? 'Cancel' : 'Close'}</button>
         ${own.result === undefined ? html`<button class="primary ${danger && !early ? 'danger' : ''}" aria-disabled=${!ready}>${own.sending ? 'Working…' : label}</button>` : nothing}
       </footer>
@@ -271,16 +286,21 @@ function failed(own, error) {
 }
 
 /** @param {Open} own @param {Field} field */
-function field(own, {name, label, type = 'text', options, placeholder, hint, pattern, check, required = false, half}) {
+function field(own, {name, label, type = 'text', options, placeholder, hint, pattern, check, warn, required = false, half}) {
   const value = valuesOf(own)(name);
   const problem = check?.(value);
+  const warning = warn?.(value);
   const change = (/** @type {FieldEvent} */ {target}) => {
     own.values.set(name, type === 'checkbox' ? (target.checked ? 'on' : '') : target.value);
     if (name !== 'confirm' && own.action.preview) {
       own.values.delete('confirm');
     }
-    Object.assign(own, {error: undefined}, name === 'confirm' ? {} : {preview: undefined, requestId: newRequestId()});
-    redraw();
+    if (name === 'confirm') {
+      own.error = undefined;
+      redraw();
+    } else {
+      onEdit(own);
+    }
   };
   const start = verbatim(own.action.fields?.find(each => each.name === name)?.value ?? '');
   const control = options
@@ -289,7 +309,7 @@ function field(own, {name, label, type = 'text', options, placeholder, hint, pat
       ? html`<textarea name=${name} rows="4" spellcheck="false" placeholder=${placeholder ?? nothing} aria-invalid=${Boolean(problem)} ?required=${required} .defaultValue=${start} @input=${change}></textarea>`
       : html`<input name=${name} type=${type} spellcheck="false" autocapitalize="off" autocomplete=${type === 'password' ? 'new-password' : 'off'}
           placeholder=${placeholder ?? nothing} pattern=${pattern ?? nothing} aria-invalid=${Boolean(problem)} ?required=${required} ?checked=${value === 'on'} .defaultValue=${start} @input=${change} />`;
-  const note = problem || hint ? html`<small class=${problem ? 'problem' : nothing} aria-live="polite">${problem || hint}</small>` : nothing;
+  const note = problem || warning || hint ? html`<small class=${problem ? 'problem' : warning ? 'warning' : nothing} aria-live="polite">${problem || warning || hint}</small>` : nothing;
   return html`<label class="field ${type} ${half ? 'half' : ''}"><span>${label}</span>${control}${note}</label>`;
 }
 
@@ -312,6 +332,6 @@ function commands(own) {
         <span class="note">The same in a terminal</span>
         <div class="choices">${action.command ? choice('quorate', false) : nothing}${choice('curl', true)}</div>
       </div>
-      ${command(asCurl ? (action.curl ?? curl(action.route, action.request(value, requestId), action.headers?.(requestId))) : (action.command?.(value) ?? ''))}
+      ${command(asCurl ? (action.curl?.(value) ?? curl(routeOf(action, value), action.request(value, requestId), action.headers?.(requestId))) : (action.command?.(value) ?? ''))}
     </div>`;
 }

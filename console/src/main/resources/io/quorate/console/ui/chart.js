@@ -3,6 +3,8 @@ import {redraw} from '../core/draw.js';
 import {clock} from '../core/format.js';
 import {html, nothing, vars} from '../core/html.js';
 
+const SECONDS_BELOW_MS = 300_000;
+
 /** Where the pointer is, from 0 to 1. All charts of a screen show that moment. @type {number | undefined} */
 let pointed;
 
@@ -33,6 +35,7 @@ export function chart({title, value, format, points, stepMs, fromMs, untilMs}) {
   const line = (/** @type {typeof placed} */ run) => `M${[run[0], ...run].map(each => `${each?.x.toFixed(4)} ${each?.y.toFixed(3)}`).join('L')}`;
   const distance = (/** @type {{x: number}} */ each) => Math.abs(each.x - (pointed ?? 0));
   const read = pointed === undefined ? undefined : placed.toSorted((a, b) => distance(a) - distance(b))[0];
+  const tick = (/** @type {number} */ ms) => clock(ms).slice(0, untilMs - fromMs < SECONDS_BELOW_MS ? 8 : 5);
   const shown = read?.value ?? value;
   const [number, ...unit] = shown === undefined ? ['–'] : format(shown).split(' ');
   return html`
@@ -46,5 +49,6 @@ export function chart({title, value, format, points, stepMs, fromMs, untilMs}) {
         </svg>
         ${read ? html`<i ${vars({x: read.x, y: read.y})}></i>` : nothing}
       </div>
+      <div class="axis" aria-hidden="true">${[0, 0.5, 1].map(x => html`<span>${tick(fromMs + x * (untilMs - fromMs))}</span>`)}</div>
     </div>`;
 }

@@ -1,10 +1,10 @@
 // The cluster's own diagnosis, as every screen shows it: health, findings and their remedies.
-import {capital, nodeList, plural, sentence, words} from '../core/format.js';
+import {bytes, capital, nodeList, plural, sentence, words} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
 import {commandsToCopy, sectionFor} from '../core/remedies.js';
 import {link} from '../core/router.js';
 import {icon} from './icons.js';
-import {command, status} from './parts.js';
+import {command, none, status} from './parts.js';
 
 /** @typedef {import('./parts.js').Tone} Tone */
 
@@ -57,6 +57,19 @@ export function silence(coverage) {
 
 /** Stands before a sum that lacks some partitions. @param {Api['TopicSummary']} topic */
 export const atLeast = ({unmeasuredPartitions}) => (unmeasuredPartitions > 0 ? html`<span title="${plural(unmeasuredPartitions, 'partition')} did not answer">≥ </span>` : nothing);
+
+/** A log without records has a few KiB of its own. */
+const BARE_LOG_BYTES = 64 << 10;
+
+/** @param {Api['TopicSummary']} topic */
+export const isEmpty = ({records, bytes: size, partitions, unmeasuredPartitions}) => records === '0' && unmeasuredPartitions === 0 && Number(size) < BARE_LOG_BYTES * (partitions?.total ?? 1);
+
+/** @param {Api['TopicSummary']} topic */
+export const sizeOf = topic => (isEmpty(topic) ? html`<span class="muted">empty</span>` : html`${atLeast(topic)}${bytes(topic.bytes)}`);
+
+/** @param {Api['PartitionSummary']} partition */
+export const sizeOfLog = ({bytes: size, lowWatermark, highWatermark}) =>
+  (!size ? none : lowWatermark === highWatermark && Number(size) < BARE_LOG_BYTES ? html`<span class="muted">empty</span>` : bytes(size));
 
 /** Links a name such as `orders/0`. The registry has no screen. @param {string} name */
 export function namedPartition(name) {

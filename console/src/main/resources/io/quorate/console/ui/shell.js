@@ -1,6 +1,6 @@
 // What surrounds every screen: the navigation, the health of the cluster, and the age of what is shown.
 import {draw, redraw} from '../core/draw.js';
-import {ago} from '../core/format.js';
+import {ago, ZONE} from '../core/format.js';
 import {html, nothing, repeat} from '../core/html.js';
 import {clusterStatus, keepWatching, mayInspect} from '../core/live.js';
 import {isPaused} from '../core/query.js';
@@ -39,7 +39,7 @@ export function shell(all) {
   document.title = visible([rest.join('/'), screen?.title, 'Quorate'].filter(Boolean).join(' · '));
   return html`
     <div class="shell">
-      ${navigation(screens, screen)}
+      ${navigation(screens, screen, cluster.data?.clusterId)}
       <header class="top">
         ${trail(cluster.data?.clusterId, screen, rest)}
         <span role="status">${healthOf(cluster)}</span>
@@ -49,6 +49,7 @@ export function shell(all) {
       <main class="stack">
         ${session.notice ? notice('warn', session.notice) : nothing}
         ${repeat([place], path => path, () => content)}
+        <p class="zone note">Times in ${ZONE}</p>
       </main>
     </div>
     ${actionDialog()}${finder(screens)}${toasts()}`;
@@ -66,11 +67,12 @@ function guarded(view) {
 
 const missing = () => html`${heading('Not found')}<div class="panel">${empty('The console has no such screen', html`Go to the <a href="#/">overview</a>.`)}</div>`;
 
-/** @param {Screen[]} screens @param {Screen} [present] */
-const navigation = (screens, present) => html`
+/** @param {Screen[]} screens @param {Screen} [present] @param {string} [clusterId] */
+const navigation = (screens, present, clusterId) => html`
   <nav class="side" aria-label="Screens">
     <button class="skip" @click=${focusScreen}>Skip to the content</button>
     <a class="brand" href="#/"><img src="icon.svg" alt="" width="22" height="22" />Quorate</a>
+    ${clusterId ? html`<span class="cluster">${clusterId}</span>` : nothing}
     <ul>
       ${screens.map(screen => html`<li><a href=${link([screen.path])} aria-current=${screen === present ? 'page' : nothing}>${icon(screen.icon)}${screen.title}</a></li>`)}
       <li><a href="docs/README.md">${icon('manual')}Manual</a></li>
@@ -109,10 +111,10 @@ function healthOf(cluster) {
 function updates(cluster) {
   const paused = isPaused();
   const old = paused || isStale(cluster);
-  const word = paused ? 'Paused' : !old ? 'Live' : cluster.receivedAt ? ago(Date.now() - cluster.receivedAt) : 'Trying';
+  const word = paused ? 'Paused' : !old ? 'Pause updates' : cluster.receivedAt ? ago(Date.now() - cluster.receivedAt) : 'Trying';
   const hint = paused ? 'Resume the updates' : 'Pause the updates';
-  return html`<button class="updates ${old ? 'warn' : ''}" title=${hint} aria-label="${word}. ${hint}" @click=${() => setParams({paused: !paused})}>
-    ${icon(paused ? 'play' : 'pause')}${word}</button>`;
+  return html`<button class="updates ${old ? 'warn' : ''}" title=${hint} aria-label=${old ? `${word}. ${hint}` : word} @click=${() => setParams({paused: !paused})}>
+    ${icon(paused ? 'play' : 'pause')}<span>${word}</span></button>`;
 }
 
 function focusScreen() {

@@ -13,6 +13,7 @@ const PAGE_ROWS = 100;
  * @property {(row: T) => View} cell
  * @property {'number' | 'wide' | 'actions'} [kind] a number stands on the right, a wide column takes the spare room, and
  *     actions have no visible title
+ * @property {string} [look] a class of its cells
  * @property {string} [sort] the value of the parameter `sort` that a click on the title sets
  */
 
@@ -23,7 +24,7 @@ const PAGE_ROWS = 100;
  * @param {Column<T>[]} table.columns the first one names the row
  * @param {T[]} table.rows
  * @param {(row: T) => unknown} table.key keeps focus and selection in a row that moves
- * @param {string} [table.sortedBy] the `sort` that is in effect
+ * @param {string} [table.sortedBy] the `sort` that is in effect; without it, the titles are no links
  * @param {(row: T) => boolean} [table.selected]
  */
 export const table = ({label, columns, rows, key, sortedBy, selected}) => html`
@@ -33,14 +34,15 @@ export const table = ({label, columns, rows, key, sortedBy, selected}) => html`
       <tbody>
         ${repeat(rows, key, row => html`
           <tr class=${selected?.(row) ? 'selected' : ''}>
-            ${columns.map(column => html`<td class=${column.kind ?? ''} data-title=${column.title}><div>${column.cell(row)}</div></td>`)}
+            ${columns.map(column => html`<td class="${column.kind ?? ''} ${column.look ?? ''}" data-title=${column.title}><div>${column.cell(row)}</div></td>`)}
           </tr>`)}
       </tbody>
     </table>
   </div>`;
 
 /** @param {Column<any>} column @param {string} [sortedBy] */
-function title({title: text, kind, sort}, sortedBy) {
+function title({title: text, kind, sort: order}, sortedBy) {
+  const sort = sortedBy === undefined ? undefined : order;
   const sorted = sort !== undefined && sort === sortedBy;
   const name = sort === undefined
     ? html`<span class=${kind === 'actions' ? 'unseen' : ''}>${text}</span>`
@@ -48,12 +50,12 @@ function title({title: text, kind, sort}, sortedBy) {
   return html`<th scope="col" class="${kind ?? ''} ${sort === undefined ? '' : 'sorts'}" aria-sort=${sorted ? 'other' : nothing}>${name}</th>`;
 }
 
-/** The foot of a list in pages. The parameter `cursor` names the page. @param {View} summary @param {string} nextCursor empty on the last page */
-export const pager = (summary, nextCursor) => html`
+/** The foot of a list in pages. @param {View} summary @param {string} nextCursor empty on the last page @param {string} name the parameter that names the page */
+export const pager = (summary, nextCursor, name = 'cursor') => html`
   <footer class="pager">
     <span>${summary}</span>
-    ${param('cursor') ? html`<a class="button" href=${linkWith({cursor: ''})}>${icon('left')}First page</a>` : nothing}
-    ${nextCursor ? html`<a class="button" href=${linkWith({cursor: nextCursor})}>Next page${icon('right')}</a>` : nothing}
+    ${param(name) ? html`<a class="button" href=${linkWith({[name]: ''})}>${icon('left')}First page</a>` : nothing}
+    ${nextCursor ? html`<a class="button" href=${linkWith({[name]: nextCursor})}>Next page${icon('right')}</a>` : nothing}
   </footer>`;
 
 /** Draws one page of a list that the node sends whole. @template T @param {T[]} all @param {string} noun @param {(rows: T[]) => View} view */
