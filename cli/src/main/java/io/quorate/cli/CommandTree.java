@@ -36,6 +36,7 @@ import io.quorate.cli.read.ReadVerb;
 import io.quorate.cli.read.TailVerb;
 import io.quorate.cli.recover.RecoverVerb;
 import io.quorate.cli.security.AclVerb;
+import io.quorate.cli.security.IssuerVerb;
 import io.quorate.cli.security.NamespaceVerb;
 import io.quorate.cli.security.QuotaVerb;
 import io.quorate.cli.security.SecurityVerb;
@@ -139,6 +140,7 @@ final class CommandTree {
         verbs.put("security", SecurityVerb::create);
         verbs.put("user", UserVerb::create);
         verbs.put("token", TokenVerb::create);
+        verbs.put("issuer", IssuerVerb::create);
         verbs.put("acl", AclVerb::create);
         verbs.put("quota", QuotaVerb::create);
         verbs.put("namespace", NamespaceVerb::create);

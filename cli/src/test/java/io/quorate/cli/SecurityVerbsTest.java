@@ -16,6 +16,8 @@ import io.quorate.node.server.QuorateServer;
 import io.quorate.v1.Group;
 import io.quorate.v1.OldestTransaction;
 import io.quorate.v1.PartitionSummary;
+import io.quorate.wire.oidc.TestIssuer;
+import io.quorate.wire.oidc.TestIssuerServer;
 import io.quorate.wire.tls.CertificateAuthority;
 import io.quorate.wire.tls.CertifiedKey;
 import java.io.IOException;
@@ -46,6 +48,7 @@ class SecurityVerbsTest {
     static Path directory;
 
     private static QuorateServer server;
+    private static TestIssuerServer corp;
     private static Map<String, String> nodeVariables;
 
     @BeforeAll
@@ -58,7 +61,10 @@ class SecurityVerbsTest {
                 .issueNode(1, List.of("127.0.0.1"))
                 .write(certs.resolve("node-1.crt"), certs.resolve("node-1.key"));
         Files.writeString(directory.resolve("admin"), PASSWORD + "\r\n");
+        corp = new TestIssuerServer(directory);
         nodeVariables = Map.of(
+                "QUORATE_AUTH_ISSUER_ORIGINS",
+                corp.setting(),
                 "QUORATE_TLS_CA_FILE",
                 directory + "/certs/ca.crt",
                 "QUORATE_TLS_CERT_FILE",
@@ -76,6 +82,7 @@ class SecurityVerbsTest {
 
     @AfterAll
     static void stop() {
+        corp.close();
         server.close();
     }
 
@@ -357,5 +364,47 @@ class SecurityVerbsTest {
     @DisplayName("a mistake is refused with its cure:")
     void mistakes(String line, String cure) {
         says(2, cure, line);
+    }
+
+    @Test
+    @DisplayName("an issuer's token logs in by its role, survives a rotation and an outage, and is told what is wrong")
+    void issuer() throws Exception {
+        TestIssuer issuer = corp.issuer;
+        long later = System.currentTimeMillis() + 3_600_000;
+        String asAda = " --token-file ada.jwt";
+        says(2, "needs an audience", "issuer add corp --url " + issuer.url);
+        says(
+                0,
+                "is not in auth.issuer_origins",
+                "issuer add corp --audience other --url " + issuer.url.replace("127.0.0.1", "localhost"));
+        says(0, "RS256 key-0", "issuer alter corp --roles-claim roles --url " + issuer.url);
+        Files.writeString(directory.resolve("ada.jwt"), issuer.token("ada", later, "ops"));
+        says(7, "audience (aud) is [quorate], but issuer \"corp\" needs \"other\"", "topic list" + asAda);
+        ok("issuer alter corp --audience quorate");
+        says(7, "nor any of its roles [corp:role:ops]", "topic list" + asAda);
+
+        ok("user add corp:role:ops");
+        ok("acl add corp:role:ops --allow write --topic orders");
+        says(2, "a role can only allow", "acl add corp:role:ops --deny read --topic orders");
+        ok("append orders" + asAda);
+        says(0, "logged in as corp:user:ada", "security status" + asAda);
+        says(7, "PERMISSION_DENIED", "token create" + asAda);
+
+        issuer.rotate();
+        Files.writeString(directory.resolve("ada.jwt"), issuer.token("ada", later, "ops", "x".repeat(2_000)));
+        ok("append orders" + asAda);
+        issuer.down = true;
+        says(0, "so logins go on with the stored keys", "issuer alter corp");
+        assertTrue(run("cluster status").out().contains("has answered with status 503"));
+        ok("append orders" + asAda);
+
+        Files.writeString(directory.resolve("keys.json"), new TestIssuer().keySet());
+        says(2, "is no JSON Web Key Set", "issuer alter corp --keys ada.jwt");
+        says(0, "\"fixedKeys\":true", "issuer alter corp --keys keys.json -o json");
+        says(7, "has no key \"key-1\"", "topic list" + asAda);
+        says(0, "corp\t" + issuer.url + "\tquorate\t1", "issuer list");
+        assertEquals("corp\n", ok("names issuer c"));
+        ok("issuer remove corp");
+        says(4, "there is no issuer corp", "issuer describe corp");
     }
 }

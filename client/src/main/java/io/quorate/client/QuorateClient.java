@@ -14,6 +14,7 @@ import io.quorate.client.internal.admin.BlockingAdmin;
 import io.quorate.client.internal.admin.ClusterAdmin;
 import io.quorate.client.internal.admin.FreshTopics;
 import io.quorate.client.internal.admin.GroupAdmin;
+import io.quorate.client.internal.admin.IssuerCalls;
 import io.quorate.client.internal.admin.NamespaceCalls;
 import io.quorate.client.internal.admin.SecurityCalls;
 import io.quorate.client.internal.admin.TransactionAdmin;
@@ -40,6 +41,7 @@ import io.quorate.client.internal.route.TopicValues;
 import io.quorate.client.internal.session.AppendSessions;
 import io.quorate.client.internal.transaction.TopicProducers;
 import io.quorate.client.internal.transaction.TransactionRunner;
+import io.quorate.client.security.IssuerAdmin;
 import io.quorate.client.security.NamespaceAdmin;
 import io.quorate.client.security.SecurityAdmin;
 import io.quorate.client.transaction.TransactionalProducer;
@@ -150,6 +152,12 @@ public final class QuorateClient implements AutoCloseable {
     public SecurityAdmin security() {
         checkOpen();
         return new SecurityCalls(cluster);
+    }
+
+    /** Manages the issuers of OpenID Connect whose tokens log in. */
+    public IssuerAdmin issuers() {
+        checkOpen();
+        return new IssuerCalls(cluster);
     }
 
     /** Manages the namespaces of teams. */

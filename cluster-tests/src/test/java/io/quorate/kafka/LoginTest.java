@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.security.IssuerSettings;
 import io.quorate.client.security.NewUser;
 import io.quorate.client.security.SecurityAdmin.Mode;
 import io.quorate.live.Await;
 import io.quorate.live.Pauses;
 import io.quorate.testkit.TestNode;
+import io.quorate.wire.oidc.TestIssuer;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -239,6 +241,57 @@ class LoginTest {
             }
         });
         kafka.awaitAudit("refused", "\"dan\"", "has expired");
+    }
+
+    @Test
+    @DisplayName("takes an issuer's token by OAUTHBEARER, announces its end, and takes the roles of the next one")
+    void issuer() {
+        TestIssuer issuer = new TestIssuer();
+        kafka.cluster
+                .client()
+                .issuers()
+                .add(
+                        TestIssuer.NAME,
+                        IssuerSettings.NONE
+                                .withUrl(issuer.url)
+                                .withAudience(TestIssuer.AUDIENCE)
+                                .withRolesClaim("roles")
+                                .withKeys(issuer.keySet()));
+        kafka.cluster.createTopic("tills", 1);
+        kafka.security.createUser(NewUser.named("corp:role:staff"));
+        kafka.security.createUser(NewUser.named("corp:role:ops").withAdministrator(true));
+        long later = System.currentTimeMillis() + HOUR.toMillis();
+        MetadataRequestData question = new MetadataRequestData()
+                .setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName("tills")));
+        try (RawClient client = kafka.connect()) {
+            long lifetime = login(client, "OAUTHBEARER", bearer(issuer.token("ada", later, "ops")), 2)
+                    .sessionLifetimeMs();
+            assertTrue(lifetime > HOUR.toMillis() / 2 && lifetime <= HOUR.toMillis(), "" + lifetime);
+            assertEquals(
+                    0,
+                    client.call(question, 9, MetadataResponseData.class)
+                            .topics()
+                            .find("tills")
+                            .errorCode());
+
+            login(client, "OAUTHBEARER", bearer(issuer.token("ada", later, "staff")), 2);
+            assertEquals(
+                    Errors.TOPIC_AUTHORIZATION_FAILED.code(),
+                    client.call(question, 9, MetadataResponseData.class)
+                            .topics()
+                            .find("tills")
+                            .errorCode());
+
+            String message = login(client, "OAUTHBEARER", bearer(issuer.token("bob", later, "staff")), 2)
+                    .errorMessage();
+            assertTrue(message.contains("only as the same user"), message);
+        }
+        try (RawClient client = kafka.connect()) {
+            login(client, "OAUTHBEARER", bearer(issuer.token("ada", later, "staff")), 2);
+            kafka.security.deleteUser("corp:role:staff");
+            assertTrue(client.isClosedByNode());
+        }
+        kafka.awaitAudit("refused", "corp:user:ada", "nor any of its roles");
     }
 
     private static String saltOfNobody(TestNode node) {

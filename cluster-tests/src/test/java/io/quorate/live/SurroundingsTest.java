@@ -143,6 +143,20 @@ class SurroundingsTest {
                 new Row("the name of a peer", List.of("cluster.nodes"), peerName, peerName, NEVER_WRITTEN, NO_AMOUNT),
                 new Row("the port of a peer", List.of("cluster.nodes"), peerDown, peerDown, NO_RIGHTS, NO_AMOUNT),
                 new Row(
+                        "an issuer",
+                        List.of("auth.issuer_origins"),
+                        triedBy("node", "KeyRotationTest", "outage"),
+                        triedBy("node", "HttpsIssuerCallsTest", "failures"),
+                        NEVER_WRITTEN,
+                        NO_AMOUNT),
+                new Row(
+                        "the files for an issuer",
+                        List.of("auth.issuer_origins"),
+                        triedBy("node", "HttpsIssuerCallsTest", "files"),
+                        triedBy("node", "HttpsIssuerCallsTest", "files"),
+                        NEVER_WRITTEN,
+                        NO_AMOUNT),
+                new Row(
                         "the address for clients",
                         List.of("client.advertise"),
                         serves,

@@ -21,10 +21,14 @@ import io.quorate.v1.GetGroupLagResponse;
 import io.quorate.v1.Group;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
+import io.quorate.v1.Issuer;
+import io.quorate.v1.IssuerServiceGrpc;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
 import io.quorate.v1.ListGroupsRequest;
 import io.quorate.v1.ListGroupsResponse;
+import io.quorate.v1.ListIssuersRequest;
+import io.quorate.v1.ListIssuersResponse;
 import io.quorate.v1.ListNamespacesRequest;
 import io.quorate.v1.ListNamespacesResponse;
 import io.quorate.v1.ListPartitionSummariesRequest;
@@ -305,6 +309,19 @@ public final class ClusterProbe implements AutoCloseable {
                 .limit(1)
                 .flatMap(answer -> answer.getNamespacesList().stream())
                 .map(Namespace::getPrefix)
+                .toList();
+    }
+
+    /** As {@link #groups}, for the names of issuers. */
+    public List<String> issuers(Collection<String> addresses, Duration patience) {
+        Map<String, ListIssuersResponse> answers =
+                askEach(addresses, patience, (stub, result) -> IssuerServiceGrpc.newStub(stub.getChannel())
+                        .withDeadline(stub.getCallOptions().getDeadline())
+                        .listIssuers(ListIssuersRequest.getDefaultInstance(), result));
+        return answers.values().stream()
+                .limit(1)
+                .flatMap(answer -> answer.getIssuersList().stream())
+                .map(Issuer::getName)
                 .toList();
     }
 

@@ -37,6 +37,7 @@ public final class NamesVerb extends ClientVerb {
         GROUP,
         TRANSACTION,
         NAMESPACE,
+        ISSUER,
         USER,
         CONTEXT
     }
@@ -78,6 +79,9 @@ public final class NamesVerb extends ClientVerb {
         }
         if (kind == Kind.NAMESPACE) {
             return probe.namespaces(bootstrap().addresses(), PATIENCE).stream();
+        }
+        if (kind == Kind.ISSUER) {
+            return probe.issuers(bootstrap().addresses(), PATIENCE).stream();
         }
         if (kind == Kind.GROUP) {
             return harmless(probe.groups(bootstrap().addresses(), PATIENCE));

@@ -99,7 +99,8 @@ public final class UserVerb extends Verb {
     private static final class AddVerb extends PasswordVerb {
         @Parameters(
                 paramLabel = "NAME",
-                description = "A name, or dn: and the subject of a certificate. The latter gets no password.")
+                description =
+                        "A name; or, without a password, ISSUER:user:NAME, ISSUER:role:NAME, or dn: and the subject of a certificate.")
         private String name = "";
 
         @Option(

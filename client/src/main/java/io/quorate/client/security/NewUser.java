@@ -8,7 +8,7 @@ import java.util.Optional;
  * A user that is to be created.
  *
  * @param name     1 to 64 characters of [A-Za-z0-9._@-]; the first one is a letter or digit. Or {@code dn:} and
- *                 the subject of a certificate, for a user without password, tokens and SANs
+ *                 the subject of a certificate, or see {@link IssuerAdmin}, for a user without password, tokens and SANs
  * @param password 8 to 1,024 bytes; empty: the user logs in with a certificate or token only
  * @param sans     see {@link SecurityAdmin.UserInfo#sans}
  */

@@ -324,9 +324,10 @@ public final class Caller {
         credentials = shown;
         identity = found;
         if (!actor().equals(before)) {
-            // The next round checks the permits against the new roles.
-            checkedRevision = -1;
             all.quotas.accountOf(actor());
+            // The permits were given to the earlier roles.
+            checkedRevision = -1;
+            checkAgain();
         }
         return new Result.Ok<>(this);
     }
