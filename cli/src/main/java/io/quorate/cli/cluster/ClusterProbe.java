@@ -16,21 +16,28 @@ import io.quorate.v1.ClusterServiceGrpc.ClusterServiceStub;
 import io.quorate.v1.ConsumerGroup;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.Finding;
 import io.quorate.v1.GetGroupLagRequest;
 import io.quorate.v1.GetGroupLagResponse;
+import io.quorate.v1.GetStatusRequest;
+import io.quorate.v1.GetStatusResponse;
 import io.quorate.v1.Group;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.Issuer;
 import io.quorate.v1.IssuerServiceGrpc;
+import io.quorate.v1.InspectionServiceGrpc.InspectionServiceStub;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
+import io.quorate.v1.ListGroupSummariesRequest;
+import io.quorate.v1.ListGroupSummariesResponse;
 import io.quorate.v1.ListGroupsRequest;
 import io.quorate.v1.ListGroupsResponse;
 import io.quorate.v1.ListIssuersRequest;
 import io.quorate.v1.ListIssuersResponse;
 import io.quorate.v1.ListNamespacesRequest;
 import io.quorate.v1.ListNamespacesResponse;
+import io.quorate.v1.ListOrder;
 import io.quorate.v1.ListPartitionSummariesRequest;
 import io.quorate.v1.ListPartitionSummariesResponse;
 import io.quorate.v1.ListTopicSummariesRequest;
@@ -45,6 +52,7 @@ import io.quorate.v1.Node;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.PartitionSummary;
 import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.Severity;
 import io.quorate.v1.TransactionServiceGrpc;
 import io.quorate.v1.TransactionStatus;
 import io.quorate.v1.User;
@@ -220,15 +228,63 @@ public final class ClusterProbe implements AutoCloseable {
                 .toList();
     }
 
+    /** A page of consumer groups, from the first node that answers. */
+    public Optional<ListGroupSummariesResponse> groupSummaries(
+            Collection<String> addresses, ListGroupSummariesRequest request, Duration patience) {
+        return inspect(addresses, patience, (stub, result) -> stub.listGroupSummaries(request, result));
+    }
+
+    /**
+     * The findings that are not in the nodes' answers, because they take time to show: leaders that change often, and
+     * groups that are stuck. Asks the best informed of the nodes that have answered.
+     */
+    List<Finding> lastingTrouble(Collection<DescribeClusterResponse> answers, Duration patience) {
+        int node = Collections.max(answers, KNOWLEDGE).getNodeId();
+        List<String> address = List.of(requireNonNull(reachedAt.get(node)));
+        List<Finding> findings = new ArrayList<>();
+        this.<GetStatusResponse>inspect(
+                        address,
+                        patience,
+                        (stub, result) -> stub.getStatus(GetStatusRequest.getDefaultInstance(), result))
+                .stream()
+                .flatMap(answer -> answer.getStatus().getFindingsList().stream())
+                .filter(finding -> finding.getCause().equals("leaders-change-often"))
+                .forEach(findings::add);
+        ListGroupSummariesRequest stuck = ListGroupSummariesRequest.newBuilder()
+                .setStuck(true)
+                .setSort(ListOrder.LIST_ORDER_LAG)
+                .build();
+        groupSummaries(address, stuck, patience)
+                .ifPresentOrElse(
+                        page -> findings.addAll(page.getFindingsList()),
+                        () -> findings.add(Finding.newBuilder()
+                                .setSeverity(Severity.SEVERITY_INFO)
+                                .setSentence("node " + node + " has not said whether any group is stuck")
+                                .build()));
+        return findings;
+    }
+
+    private <T> Optional<T> inspect(
+            Collection<String> addresses,
+            Duration patience,
+            BiConsumer<InspectionServiceStub, StreamObserver<T>> call) {
+        Map<String, T> answers = askEach(
+                addresses,
+                patience,
+                (stub, result) -> call.accept(
+                        InspectionServiceGrpc.newStub(stub.getChannel())
+                                .withDeadline(stub.getCallOptions().getDeadline()),
+                        result));
+        return answers.values().stream().findFirst();
+    }
+
     /** The lag of a consumer group, from the first node that answers; without partitions if no node does. */
     public GetGroupLagResponse lag(Collection<String> addresses, String group, Duration patience) {
         GetGroupLagRequest request =
                 GetGroupLagRequest.newBuilder().setGroup(group).build();
-        Map<String, GetGroupLagResponse> answers =
-                askEach(addresses, patience, (stub, result) -> InspectionServiceGrpc.newStub(stub.getChannel())
-                        .withDeadline(stub.getCallOptions().getDeadline())
-                        .getGroupLag(request, result));
-        return answers.values().stream().findFirst().orElse(GetGroupLagResponse.getDefaultInstance());
+        return this.<GetGroupLagResponse>inspect(
+                        addresses, patience, (stub, result) -> stub.getGroupLag(request, result))
+                .orElse(GetGroupLagResponse.getDefaultInstance());
     }
 
     /** The first page of the unfinished transactions' ids, from the first node that answers; none if no node does. */
@@ -285,12 +341,9 @@ public final class ClusterProbe implements AutoCloseable {
                     .setLimit(LARGEST_PAGE)
                     .setCursor(cursor)
                     .build();
-            Map<String, ListTopicSummariesResponse> answers =
-                    askEach(addresses, patience, (stub, result) -> InspectionServiceGrpc.newStub(stub.getChannel())
-                            .withDeadline(stub.getCallOptions().getDeadline())
-                            .listTopicSummaries(request, result));
-            ListTopicSummariesResponse page =
-                    answers.values().stream().findFirst().orElse(ListTopicSummariesResponse.getDefaultInstance());
+            ListTopicSummariesResponse page = this.<ListTopicSummariesResponse>inspect(
+                            addresses, patience, (stub, result) -> stub.listTopicSummaries(request, result))
+                    .orElse(ListTopicSummariesResponse.getDefaultInstance());
             page.getTopicsList().stream()
                     .filter(topic -> topic.getUnmeasuredPartitions() == 0)
                     .forEach(topic -> sizes.put(topic.getName(), topic.getBytes()));

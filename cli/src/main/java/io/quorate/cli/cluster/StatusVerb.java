@@ -9,6 +9,7 @@ import io.quorate.cli.output.OutputFormat;
 import io.quorate.cli.output.Table;
 import io.quorate.cli.output.TableOutput;
 import io.quorate.cli.output.TextBytes;
+import io.quorate.node.cluster.diagnosis.Affected;
 import io.quorate.node.cluster.diagnosis.ArchiveDiagnosis;
 import io.quorate.node.cluster.diagnosis.Builds;
 import io.quorate.node.cluster.diagnosis.ClockText;
@@ -22,6 +23,7 @@ import io.quorate.node.cluster.diagnosis.SingleCopies;
 import io.quorate.node.cluster.diagnosis.ZoneDiagnosis;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.Severity;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,7 +41,7 @@ import picocli.CommandLine.Mixin;
         header = "Show nodes, leaders, generations and the health of the cluster.",
         description = {
             "Every node is asked for its own view. Exit code 3 if there is a problem, 6 if no node answers.",
-            "Warnings, such as of topics with a single copy or with compaction off, do not change the exit code."
+            "Warnings do not change the exit code: stuck groups, leaders that change often, topics with a single copy."
         })
 public final class StatusVerb extends ClientVerb {
     @Mixin
@@ -52,15 +54,18 @@ public final class StatusVerb extends ClientVerb {
     @Override
     public Integer call() {
         List<String> warnings = new ArrayList<>();
-        ClusterSnapshot cluster = ask(warnings);
+        List<String> notes = new ArrayList<>();
+        ClusterSnapshot cluster = ask(warnings, notes);
         Health health = Health.of(cluster);
         OutputFormat chosen = output.format(terminal());
         if (chosen == OutputFormat.JSON) {
             terminal().println(document(cluster, warnings));
         } else {
             Optional<ZoneDiagnosis> zones = ZoneDiagnosis.of(cluster);
+            Affected.outage(cluster, Affected.partitionsByTopic(cluster)).ifPresent(terminal()::say);
             printTables(chosen, cluster);
             SecurityWarnings.print(terminal(), withRisks(warnings, cluster, zones));
+            notes.forEach(note -> terminal().say(TextBytes.printable(note)));
             zones.filter(known -> known.findings().isEmpty())
                     .ifPresent(known -> terminal().say(known.sentence()));
             cluster.archive().ifPresent(this::print);
@@ -84,12 +89,15 @@ public final class StatusVerb extends ClientVerb {
     }
 
     /** Keeps no answer, because those of a large cluster fill half of the heap. */
-    private ClusterSnapshot ask(List<String> warnings) {
+    private ClusterSnapshot ask(List<String> warnings, List<String> notes) {
         try (ClusterProbe probe = new ClusterProbe(clientConfig(), terminal()::error)) {
             Collection<DescribeClusterResponse> answers =
                     probe.answers(bootstrap().addresses(), timeout()).values();
             warnings.addAll(SecurityWarnings.of(answers, probe));
             warnings.addAll(ofCompaction(CompactionDiagnosis.topicsWithCompactionOff(answers), probe));
+            probe.lastingTrouble(answers, timeout())
+                    .forEach(found -> (found.getSeverity() == Severity.SEVERITY_INFO ? notes : warnings)
+                            .add(found.getSentence() + (found.getRemedy().isEmpty() ? "" : "; " + found.getRemedy())));
             return ClusterSnapshot.of(answers);
         }
     }

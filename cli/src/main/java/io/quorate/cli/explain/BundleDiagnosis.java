@@ -4,6 +4,7 @@ package io.quorate.cli.explain;
 import io.quorate.cli.bundle.Bundle;
 import io.quorate.cli.bundle.Part;
 import io.quorate.cli.output.Json;
+import io.quorate.node.cluster.diagnosis.Affected;
 import io.quorate.node.cluster.diagnosis.ClusterDiagnosis;
 import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.diagnosis.Explanation;
@@ -50,7 +51,8 @@ public final class BundleDiagnosis {
 
     /** Explains the cluster, and then the first partitions about which its status has a remark, outages first. */
     public List<Explanation> ofCluster() {
-        ClusterDiagnosis cluster = new ClusterDiagnosis(evidence.cluster(), MAX_PARTITIONS);
+        ClusterDiagnosis cluster = new ClusterDiagnosis(
+                evidence.cluster(), Affected.partitionsByTopic(evidence.cluster()), MAX_PARTITIONS);
         List<Finding> findings = Stream.concat(
                         cluster.problems().stream().map(ClusterDiagnosis.Problem::finding),
                         evidence.cluster().archive().stream().flatMap(archive -> archive.findings().stream()))

@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Shows consumer groups as tables. A value that does not exist is "-", and one that is unknown now is "?". */
@@ -22,16 +23,21 @@ final class GroupTables {
 
     private GroupTables() {}
 
-    static Table groups(List<GroupSummary> groups) {
-        Table table = new Table("GROUP", "KIND", "STATE", ">MEMBERS", ">GENERATION", ">COORDINATOR");
+    static Table groups(List<GroupSummary> groups, Function<GroupSummary, GroupProgress> progress) {
+        Table table = new Table(
+                "GROUP", "KIND", "STATE", ">MEMBERS", ">GENERATION", ">COORDINATOR", ">LAG", ">BEHIND BY", "DIAGNOSIS");
         for (GroupSummary group : groups) {
+            GroupProgress known = progress.apply(group);
             table.row(
                     group.name(),
                     word(group.kind()),
                     word(group.state()),
                     group.members(),
                     group.generation(),
-                    group.coordinatorId());
+                    group.coordinatorId(),
+                    known.lag(),
+                    known.behind(),
+                    known.diagnosis());
         }
         return table;
     }

@@ -118,7 +118,8 @@ class HealthTest {
         assertEquals(
                 new Health(
                         Health.Level.UNAVAILABLE,
-                        "unavailable: node 2 is down; no leader yet: metadata, demo/0"
+                        "unavailable: the only topic takes no writes: demo; topics cannot be created or changed;"
+                                + " node 2 is down; no leader yet: metadata, demo/0"
                                 + "; under-replicated: metadata, demo/0"),
                 Health.of(cluster));
     }
@@ -131,7 +132,8 @@ class HealthTest {
         assertEquals(
                 new Health(
                         Health.Level.UNAVAILABLE,
-                        "unavailable: node 2 is down; node 3 is down; no quorum: metadata, demo/0"),
+                        "unavailable: the only topic takes no writes: demo; topics cannot be created or changed;"
+                                + " node 2 is down; node 3 is down; no quorum: metadata, demo/0"),
                 Health.of(cluster));
     }
 
@@ -308,7 +310,10 @@ class HealthTest {
                 .build();
 
         assertEquals(
-                new Health(Health.Level.UNAVAILABLE, "unavailable: nothing is committed, though appends wait: demo/0"),
+                new Health(
+                        Health.Level.UNAVAILABLE,
+                        "unavailable: the only topic takes no writes: demo;"
+                                + " nothing is committed, though appends wait: demo/0"),
                 Health.of(ClusterSnapshot.of(
                         List.of(stuck, answer(1, Set.of(1, 2, 3), 2, 4, 10), answer(3, Set.of(1, 2, 3), 2, 4, 10)))));
         assertEquals(

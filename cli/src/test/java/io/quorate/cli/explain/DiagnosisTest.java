@@ -184,7 +184,7 @@ class DiagnosisTest {
                         List.of(
                                 "node 1 still believes that it leads generation 3, which is over",
                                 "refused as FENCED",
-                                "mend the network between node 1 and its peers")),
+                                "check the network between node 1 and its peers")),
                 new Case(
                         "the leader's disk is full",
                         new World()
@@ -441,7 +441,8 @@ class DiagnosisTest {
     @DisplayName("agrees with the status that no leader will come if the only copy was on a lost disk")
     void statusOfLostLog() {
         assertEquals(
-                "unavailable: no replica has the log, see `quorate explain`: demo/0",
+                "unavailable: the only topic takes no writes: demo;"
+                        + " no replica has the log, see `quorate explain`: demo/0",
                 Health.of(new World().emptyAfter(1).evidence().cluster()).sentence());
     }
 }

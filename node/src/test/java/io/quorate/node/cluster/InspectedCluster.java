@@ -7,6 +7,8 @@ import io.quorate.node.cluster.inspection.Inspector;
 import io.quorate.node.cluster.report.Load;
 import io.quorate.node.cluster.report.Reporter;
 import io.quorate.node.cluster.report.Sources;
+import io.quorate.node.replication.group.GroupGauge;
+import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.GuardedLoop;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -28,6 +30,7 @@ final class InspectedCluster {
     /** Whether the reporter of node 1 takes its node for withdrawn. */
     boolean withdrawn;
 
+    private final Map<Integer, Load> loads = new TreeMap<>();
     private boolean workerHangs;
 
     InspectedCluster() {
@@ -45,8 +48,15 @@ final class InspectedCluster {
         for (VirtualNode node : cluster.all()) {
             int id = node.id().value();
             Reporter.Program program = new Reporter.Program(id == 3 ? versionOfThird : "1", "", List.of());
-            Function<Integer, Reporter> create = first ->
-                    new Reporter(loopOf(node), node::api, new Load(node.loop().clock()), program);
+            Function<Integer, Reporter> create = first -> new Reporter(loopOf(node), node::api, loadOf(node), program);
+            if (node.observer == ReplicaObserver.NONE) {
+                node.observer = new ReplicaObserver() {
+                    @Override
+                    public void onGroupsMeasured(List<GroupGauge> groups) {
+                        loadOf(node).onGroupsMeasured(groups);
+                    }
+                };
+            }
             // A node that was admitted before is so again while it starts.
             node.onAdmitted =
                     sources -> reporters.computeIfAbsent(id, create).attach(id == 1 ? withdrawable(sources) : sources);
@@ -57,6 +67,18 @@ final class InspectedCluster {
         GuardedLoop loop = loopOf(cluster.node(1));
         inspector =
                 new Inspector(loop, this::work, reporters.get(1), new Load(loop.clock()), cluster::currentTimeMillis);
+    }
+
+    private Load loadOf(VirtualNode node) {
+        return loads.computeIfAbsent(
+                node.id().value(), id -> new Load(node.loop().clock()));
+    }
+
+    /** Starts a node other than node 1 again, with a reporter for its new process. */
+    void restart(VirtualNode node) {
+        reporters.remove(node.id().value());
+        loads.remove(node.id().value());
+        node.start();
     }
 
     private Sources withdrawable(Sources node) {

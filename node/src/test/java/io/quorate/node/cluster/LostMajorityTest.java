@@ -22,6 +22,7 @@ import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.VirtualCluster.Append;
 import io.quorate.node.cluster.admission.LifeFile;
+import io.quorate.node.cluster.diagnosis.Affected;
 import io.quorate.node.cluster.diagnosis.ClusterDiagnosis;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Evidence;
@@ -151,7 +152,7 @@ class LostMajorityTest {
         ClusterSnapshot seen = ClusterSnapshot.of(cluster.running().stream()
                 .map(node -> ViewCodec.toProto(node.api().view(), "", ""))
                 .toList());
-        return new ClusterDiagnosis(seen, 10).health(List.of());
+        return new ClusterDiagnosis(seen, Affected.partitionsByTopic(seen), 10).health(List.of());
     }
 
     private String whyOut(int node) {

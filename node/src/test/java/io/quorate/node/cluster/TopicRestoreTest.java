@@ -22,6 +22,7 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.KeyedTopic.Stored;
 import io.quorate.node.cluster.VirtualCluster.Answer;
+import io.quorate.node.cluster.diagnosis.Affected;
 import io.quorate.node.cluster.diagnosis.ClusterDiagnosis;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Finding;
@@ -382,7 +383,7 @@ class TopicRestoreTest {
                 .toList());
         assertEquals(
                 List.of(Finding.Cause.TOPIC_RESTORING),
-                new ClusterDiagnosis(status, 1)
+                new ClusterDiagnosis(status, Affected.partitionsByTopic(status), 1)
                         .problems().stream()
                                 .map(problem -> problem.finding().cause())
                                 .toList());

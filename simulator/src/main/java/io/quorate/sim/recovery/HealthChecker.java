@@ -18,8 +18,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
 
 /**
  * Asks nodes for the status, and compares it with the replicas themselves. A cluster is not healthy if one failure would
@@ -31,6 +34,11 @@ final class HealthChecker {
 
     /** Callers share a status for 200 ms, and the nodes answer one after the other. */
     private static final int SHARED_MILLIS = 300;
+
+    /** The status counts losses of leaders that are 10 s apart, so each lies in another period of this length. */
+    private static final int PERIOD_MILLIS = 5_000;
+
+    private static final int OFTEN = 5;
 
     private record Voter(long groupId, long term, NodeId member) {}
 
@@ -51,6 +59,11 @@ final class HealthChecker {
     /** The leaders, their voters and the sick nodes, as long as all groups are served; otherwise empty. */
     private List<Object> serving = List.of();
 
+    /** The periods in which a leader may have been elected. */
+    private final Set<Long> unsteadyPeriods = new TreeSet<>();
+
+    private List<Object> leaders = List.of();
+    private long observedAt;
     private long servingSince;
     private String sentence = "";
     private long healthyAskedAt = -1;
@@ -119,6 +132,22 @@ final class HealthChecker {
             servingSince = now;
         }
         serving = state;
+        observeLeaders(now);
+    }
+
+    private void observeLeaders(long now) {
+        List<Object> present = new ArrayList<>();
+        wantedVoters()
+                .keySet()
+                .forEach(groupId -> present.add(
+                        List.of(highestTerm(groupId), cluster.leaderOf(groupId).map(leader -> leader.raft()
+                                .term()))));
+        if (present.isEmpty() || !present.equals(leaders)) {
+            LongStream.rangeClosed(observedAt / PERIOD_MILLIS, now / PERIOD_MILLIS)
+                    .forEach(unsteadyPeriods::add);
+        }
+        leaders = present;
+        observedAt = now;
     }
 
     /** It rises when a successor campaigns, before the leader hears of that. */
@@ -166,6 +195,14 @@ final class HealthChecker {
             cluster.note(0, "n" + node.id() + " says " + sentence);
         }
         observe();
+        Violation.require(
+                unsteadyPeriods.size() >= OFTEN
+                        || status.getFindingsList().stream()
+                                .noneMatch(found -> found.getCause().equals("leaders-change-often")),
+                Invariant.STATUS_IS_TRUE,
+                "leaders have changed in %d periods, but n%d says that they do so often",
+                unsteadyPeriods.size(),
+                node.id());
         boolean isHealthy = status.getHealth() == Health.HEALTH_HEALTHY;
         healthyAskedAt = isHealthy ? asked : -1;
         fragileSince.forEach((groupId, since) -> {

@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -31,13 +32,17 @@ public final class ClusterDiagnosis {
      */
     public record Problem(Finding finding, int nodeId, List<String> partitions) {}
 
-    private static final int NAMES_SHOWN = 5;
-
     private final ClusterSnapshot cluster;
+    private final Optional<String> outage;
     private final List<Problem> problems = new ArrayList<>();
 
-    /** @param maxReplicas the most failed or damaged replicas that get a problem each; further ones are only counted */
-    public ClusterDiagnosis(ClusterSnapshot cluster, int maxReplicas) {
+    /**
+     * @param cluster           needs only the partitions that are unwell
+     * @param partitionsByTopic see {@link Affected#partitionsByTopic}
+     * @param maxReplicas       the most failed or damaged replicas that get a problem each; further ones are only counted
+     */
+    public ClusterDiagnosis(ClusterSnapshot cluster, Map<String, Integer> partitionsByTopic, int maxReplicas) {
+        outage = Affected.outage(cluster, partitionsByTopic);
         this.cluster = cluster;
         cluster.nodes().forEach(this::addNode);
         ClockText.dispute(cluster.nodes()).ifPresent(dispute -> warn(0, Cause.CLOCK_DIFFERS, dispute, ""));
@@ -76,7 +81,9 @@ public final class ClusterDiagnosis {
         String all =
                 problems.stream().map(problem -> problem.finding().sentence()).collect(Collectors.joining("; "));
         return problems.stream().anyMatch(problem -> problem.finding().severity() == Severity.OUTAGE)
-                ? new Health(Health.Level.UNAVAILABLE, "unavailable: " + all)
+                ? new Health(
+                        Health.Level.UNAVAILABLE,
+                        "unavailable: " + outage.map(loss -> loss + "; ").orElse("") + all)
                 : new Health(
                         Health.Level.DEGRADED,
                         "degraded: " + all + "; "
@@ -162,13 +169,13 @@ public final class ClusterDiagnosis {
                     id,
                     Cause.NODE_DOWN,
                     name + " is down",
-                    "start " + name + ", or mend its network; it catches up by itself");
+                    "start " + name + ", or check its network; it catches up by itself");
         } else if (node.state() == State.CUT_OFF) {
             warn(
                     id,
                     Cause.NODE_CUT_OFF,
                     name + " is cut off from its peers",
-                    "mend the network between " + name + " and its peers");
+                    "check the network between " + name + " and its peers");
         } else if (node.state() == State.SILENT) {
             warn(
                     id,
@@ -182,7 +189,7 @@ public final class ClusterDiagnosis {
                     id,
                     Cause.NODE_CUT_OFF,
                     name + " does not hear " + PartitionEvidence.names(unheard),
-                    "mend the network between these nodes");
+                    "check the network between these nodes");
         }
         node.disk().ifPresent(disk -> addDisk(id, disk));
         ClockText.fault(node).ifPresent(fault -> warn(id, Cause.CLOCK_DIFFERS, fault, ""));
@@ -293,18 +300,17 @@ public final class ClusterDiagnosis {
         if (groups.isEmpty()) {
             return;
         }
-        String names = groups.stream().limit(NAMES_SHOWN).map(GroupView::name).collect(Collectors.joining(", "));
-        int more = groups.size() - NAMES_SHOWN;
+        List<GroupView> shown = Affected.first(groups);
+        String names = shown.stream().map(GroupView::name).collect(Collectors.joining(", "));
+        int more = groups.size() - shown.size();
         String sentence = what + ": " + names + (more > 0 ? " and " + more + " more" : "");
         Severity severity = cause == Cause.UNDER_REPLICATED ? Severity.WARNING : Severity.OUTAGE;
-        problems.add(
-                new Problem(new Finding(cause, severity, sentence, List.of(), remedy), 0, partitionsAmong(groups)));
+        problems.add(new Problem(new Finding(cause, severity, sentence, List.of(), remedy), 0, partitionsAmong(shown)));
     }
 
     private static List<String> partitionsAmong(List<GroupView> groups) {
         return groups.stream()
                 .filter(group -> !group.topic().isEmpty())
-                .limit(NAMES_SHOWN)
                 .map(GroupView::name)
                 .toList();
     }

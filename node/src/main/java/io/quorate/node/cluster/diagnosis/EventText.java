@@ -30,10 +30,16 @@ public final class EventText {
         return event.getGroupId() == 0 ? "metadata" : "group " + event.getGroupId();
     }
 
+    /** Raft writes "n1 is in term 7", but users know nodes and generations. */
+    private static String inWordsOfLogs(String detail) {
+        return detail.replaceFirst("^n(\\d+)(?=( \\(tenure \\d+\\))? is in term \\d)", "node $1")
+                .replaceFirst("\\b(is|campaigns|election) in term (?=\\d)", "$1 in generation ");
+    }
+
     /** The event as the rest of a sentence that begins with the node. */
     public static String sentence(Event event) {
         String peer = "node " + event.getPeerId();
-        String why = event.getDetail().isEmpty() ? "" : ": " + event.getDetail();
+        String why = event.getDetail().isEmpty() ? "" : ": " + inWordsOfLogs(event.getDetail());
         return switch (event.getKind()) {
             case EVENT_KIND_NODE_STARTED -> "started" + why;
             case EVENT_KIND_NODE_STOPPING -> "was told to stop";

@@ -97,9 +97,9 @@ public final class Evidence {
 
     /** Describes an event, for example "12 s ago node 1 lost the connection with node 2". */
     String describe(Located located) {
-        return TimeSpan.age(ageMillis(located)) + " ago node " + located.nodeId() + " "
-                + EventText.sentence(located.event())
-                + (located.event().getGeneration() == 0
+        String sentence = EventText.sentence(located.event());
+        return TimeSpan.age(ageMillis(located)) + " ago node " + located.nodeId() + " " + sentence
+                + (located.event().getGeneration() == 0 || sentence.contains(" in generation ")
                         ? ""
                         : " (generation " + located.event().getGeneration() + ")");
     }

@@ -84,11 +84,17 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         ARCHIVE_FOLDER_UNUSED,
         TIERING_WAITS,
         REGISTRY_WITHOUT_LEADER,
+        /** Leaders were lost five times in five minutes. Handovers do not count. */
+        LEADERS_CHANGE_OFTEN,
         REQUESTS_REFUSED,
         CLOCK_DIFFERS,
         CLOCKS_LEAPT,
         UNKNOWN_GROUP,
         COORDINATOR_UNAVAILABLE,
+        /** Groups whose members do not commit the records that wait. */
+        GROUPS_STUCK,
+        /** Their coordinator is too new to tell whether they are stuck. */
+        GROUPS_UNWATCHED,
         /** Records wait, and no member reads their topic. */
         NO_MEMBERS,
         /** A member is not connected, or was not heard for half of its session. */

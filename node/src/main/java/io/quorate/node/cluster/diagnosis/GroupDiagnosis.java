@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -39,6 +40,7 @@ public final class GroupDiagnosis {
     private final DescribeGroupResponse group;
     private final String name;
     private final Predicate<GroupPartition> hasOldRecords;
+    private final Function<GroupPartition, Optional<OldestTransaction>> holding;
     private final UnaryOperator<String> quote;
     private final Findings findings = new Findings();
 
@@ -46,8 +48,10 @@ public final class GroupDiagnosis {
             Evidence evidence,
             DescribeGroupResponse group,
             Predicate<GroupPartition> hasOldRecords,
+            Function<GroupPartition, Optional<OldestTransaction>> holding,
             UnaryOperator<String> quote) {
         this.evidence = evidence;
+        this.holding = holding;
         this.quote = quote;
         this.group = group;
         this.name = group.getGroup().getName();
@@ -66,7 +70,12 @@ public final class GroupDiagnosis {
             Predicate<GroupPartition> hasOldRecords,
             UnaryOperator<String> quote) {
         List<Explanation> all = new ArrayList<>();
-        all.add(new GroupDiagnosis(evidence, group, hasOldRecords, quote)
+        all.add(new GroupDiagnosis(
+                        evidence,
+                        group,
+                        hasOldRecords,
+                        at -> TransactionDiagnosis.holding(evidence, at.getTopic(), at.getPartition()),
+                        quote)
                 .explain(history(evidence, group.getGroup().getName())));
         all.addAll(
                 unwell(evidence, GroupApi.TOPIC, OptionalInt.of(group.getGroup().getCoordinatorPartition())));
@@ -76,6 +85,25 @@ public final class GroupDiagnosis {
             }
         }
         return all;
+    }
+
+    /**
+     * Explains only the group, for a row in a list. The evidence need not have any partition.
+     *
+     * @param holding the transaction behind which the records of a partition wait
+     */
+    public static Explanation brief(
+            Evidence evidence,
+            DescribeGroupResponse group,
+            Predicate<GroupPartition> hasOldRecords,
+            Function<GroupPartition, Optional<OldestTransaction>> holding) {
+        return new GroupDiagnosis(evidence, group, hasOldRecords, holding, TransactionDiagnosis::quoted)
+                .explain(List.of());
+    }
+
+    /** Whether a commit is recent enough to show that its partition makes progress. */
+    public static boolean isRecent(long commitMillis, long nowMillis) {
+        return commitMillis + STUCK_AFTER.toMillis() > nowMillis;
     }
 
     /** No outage: unlike an unknown topic, an unknown group is created for the first client that uses it. */
@@ -325,8 +353,7 @@ public final class GroupDiagnosis {
     private Optional<OldestTransaction> awaited(GroupPartition at) {
         return !lags(at)
                 ? Optional.empty()
-                : TransactionDiagnosis.holding(evidence, at.getTopic(), at.getPartition())
-                        .filter(oldest -> at.getHighWatermark() - at.getLag() >= oldest.getStableOffset());
+                : holding.apply(at).filter(oldest -> at.getHighWatermark() - at.getLag() >= oldest.getStableOffset());
     }
 
     private void addOffsets() {
@@ -353,7 +380,7 @@ public final class GroupDiagnosis {
     }
 
     private boolean isStuck(GroupPartition at) {
-        boolean committedLately = at.hasCommitted() && at.getCommitTimeMs() + STUCK_AFTER.toMillis() > group.getNowMs();
+        boolean committedLately = at.hasCommitted() && isRecent(at.getCommitTimeMs(), group.getNowMs());
         return lags(at) && !committedLately && awaited(at).isEmpty() && hasOldRecords.test(at);
     }
 

@@ -19,6 +19,6 @@ public record Health(Level level, String sentence) {
     }
 
     public static Health of(ClusterSnapshot cluster) {
-        return new ClusterDiagnosis(cluster, Integer.MAX_VALUE).health(List.of());
+        return new ClusterDiagnosis(cluster, Affected.partitionsByTopic(cluster), Integer.MAX_VALUE).health(List.of());
     }
 }

@@ -74,7 +74,7 @@ final class ReplicaDiagnosis {
                     Severity.WARNING,
                     partition.describe(node),
                     lostContact(node),
-                    "mend the network between node " + node + " and its peers");
+                    "check the network between node " + node + " and its peers");
         } else if (state == State.SILENT) {
             findings.add(
                     Cause.NODE_SILENT,

@@ -55,7 +55,7 @@ public final class ZoneDiagnosis {
                     .filter(group -> group.hasQuorum() && !hasMajorityWithout(nodes, group.live(), group))
                     .toList();
             List<String> names =
-                    lost.stream().limit(NAMES_SHOWN).map(GroupView::name).toList();
+                    Affected.first(lost).stream().map(GroupView::name).toList();
             zones.add(new Zone(name, List.copyOf(nodes), lost.size(), names));
             if (!lost.isEmpty()) {
                 warn(
@@ -148,8 +148,7 @@ public final class ZoneDiagnosis {
 
     private static String list(List<GroupView> groups) {
         int more = groups.size() - NAMES_SHOWN;
-        return groups.stream()
-                        .limit(NAMES_SHOWN)
+        return Affected.first(groups).stream()
                         .map(group -> group.topic().isEmpty() ? "the registry" : group.name())
                         .collect(Collectors.joining(", "))
                 + (more > 0 ? " and " + more + " more" : "");

@@ -24,6 +24,8 @@ import java.util.stream.Collectors;
 
 /** Records the events of this node's replicas in the flight recorder. Event loop only. */
 public final class EventObserver implements ReplicaObserver {
+    private static final String HANDED_OVER = "HANDED_OVER";
+
     private final FlightRecorder recorder;
     private final RefusalCounts refusals;
     private final LongFunction<String> names;
@@ -49,8 +51,11 @@ public final class EventObserver implements ReplicaObserver {
 
     private record Lead(long generation, long sinceNanos) {}
 
-    /** @param cause that of the first campaign; empty before it */
-    private record Vacancy(long sinceNanos, String cause) {}
+    /**
+     * @param cause   that of the first campaign; empty before it
+     * @param isFirst whether the replica has known no leader since it was opened
+     */
+    private record Vacancy(long sinceNanos, String cause, boolean isFirst) {}
 
     /** @param names returns the readable name for a group id */
     public EventObserver(
@@ -64,7 +69,7 @@ public final class EventObserver implements ReplicaObserver {
 
     @Override
     public void onOpened(long groupId, NodeId member, Membership membership) {
-        vacant.put(groupId, new Vacancy(clock.nanoTime(), ""));
+        vacant.put(groupId, new Vacancy(clock.nanoTime(), "", true));
         recorder.record(
                 EventKind.REPLICA_OPENED,
                 groupId,
@@ -99,7 +104,7 @@ public final class EventObserver implements ReplicaObserver {
             onPreVote(groupId, candidate);
         } else if (event instanceof RaftEvent.BecameCandidate) {
             // Only at the wish of its leader does a follower stand without a pre-vote.
-            noteVacancy(groupId, vacant.containsKey(groupId) ? CampaignCause.NO_LEADER.name() : "HANDED_OVER");
+            noteVacancy(groupId, vacant.containsKey(groupId) ? CampaignCause.NO_LEADER.name() : HANDED_OVER);
             record(EventKind.ELECTION_STARTED, groupId, event, 0, "");
         } else if (event instanceof RaftEvent.VoteGranted granted) {
             record(EventKind.VOTE_GRANTED, groupId, event, granted.candidate().value(), "");
@@ -166,14 +171,18 @@ public final class EventObserver implements ReplicaObserver {
     private void noteVacancy(long groupId, String cause) {
         vacant.merge(
                 groupId,
-                new Vacancy(clock.nanoTime(), cause),
-                (known, now) -> known.cause().isEmpty() ? new Vacancy(known.sinceNanos(), cause) : known);
+                new Vacancy(clock.nanoTime(), cause, false),
+                (known, now) ->
+                        known.cause().isEmpty() ? new Vacancy(known.sinceNanos(), cause, known.isFirst()) : known);
     }
 
     private void onLeading(long groupId, RaftEvent.BecameLeader leader) {
         long now = clock.nanoTime();
         led.put(groupId, new Lead(leader.term(), now));
         Vacancy vacancy = vacant.remove(groupId);
+        if (vacancy != null && !vacancy.isFirst() && !vacancy.cause().equals(HANDED_OVER)) {
+            recorder.elections().add(now, 1);
+        }
         EventFacts facts = vacancy == null
                 ? EventFacts.NONE
                 : EventFacts.because(vacancy.cause()).lasting(now - vacancy.sinceNanos());

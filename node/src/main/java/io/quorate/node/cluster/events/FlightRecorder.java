@@ -50,6 +50,7 @@ public final class FlightRecorder {
     private final Optional<EventRing> ring;
     private final EventRate rate;
     private final ArrayDeque<NodeEvent> recent = new ArrayDeque<>();
+    private final ElectionBursts elections = new ElectionBursts();
     private List<NodeEvent> unwritten = new ArrayList<>();
     private long lastSequence;
     private boolean writing;
@@ -181,6 +182,11 @@ public final class FlightRecorder {
     /** The time that an event would get now. */
     public long nowMillis() {
         return time.millis();
+    }
+
+    /** Counted apart from the events, because a large cluster drops some when it has many elections. */
+    public ElectionBursts elections() {
+        return elections;
     }
 
     /** Sequence of the newest event; 0 if there is none. */

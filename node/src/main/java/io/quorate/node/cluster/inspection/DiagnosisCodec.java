@@ -13,7 +13,7 @@ final class DiagnosisCodec {
 
     static io.quorate.v1.Finding.Builder toProto(Finding finding) {
         return io.quorate.v1.Finding.newBuilder()
-                .setCause(finding.cause().name().toLowerCase(Locale.ROOT).replace('_', '-'))
+                .setCause(nameOf(finding.cause()))
                 .setSeverity(Severity.valueOf("SEVERITY_" + finding.severity()))
                 .setSentence(finding.sentence())
                 .addAllEvidence(finding.evidence())
@@ -31,6 +31,10 @@ final class DiagnosisCodec {
                 .forEach(finding -> message.addFindings(
                         withEvidence ? toProto(finding) : toProto(finding).clearEvidence()));
         return message.build();
+    }
+
+    static String nameOf(Finding.Cause cause) {
+        return cause.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     static Health healthOf(Explanation explanation) {

@@ -82,7 +82,7 @@ public final class Explanations {
                                 .limit(MAX_EXPLANATIONS)
                                 .forEach(at -> suspects.add(new TopicPartition(at.getTopic(), at.getPartition())));
                         group.value().getPartitionsList().stream()
-                                .filter(at -> measured.heldBack().contains(at.getGroupId()))
+                                .filter(at -> measured.marks().holding(at).isPresent())
                                 .forEach(at -> suspects.add(new TopicPartition(at.getTopic(), at.getPartition())));
                     }
                     explain(
@@ -96,11 +96,8 @@ public final class Explanations {
     private static List<Explanation> diagnose(String name, GroupDetails.Measured measured, Evidence evidence) {
         if (measured.group() instanceof Result.Ok<DescribeGroupResponse> group) {
             return GroupDiagnosis.of(
-                    evidence,
-                    group.value(),
-                    at -> measured.waitedMillis().getOrDefault(at.getGroupId(), 0L)
-                            > GroupDiagnosis.STUCK_AFTER.toMillis(),
-                    text -> new JsonPrimitive(text).toString());
+                    evidence, group.value(), measured.marks()::hasOldRecords, text -> new JsonPrimitive(text)
+                            .toString());
         }
         Refusal refusal = ((Result.Refused<DescribeGroupResponse>) measured.group()).refusal();
         return refusal.reason() == Refusal.Reason.UNKNOWN_GROUP

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.inspection;
 
 import io.quorate.internal.v1.NodeReport;
+import io.quorate.node.cluster.diagnosis.Affected;
 import io.quorate.node.cluster.diagnosis.Builds;
 import io.quorate.node.cluster.diagnosis.ClockText;
 import io.quorate.node.cluster.diagnosis.ClusterDiagnosis;
@@ -60,7 +61,7 @@ final class StatusReport {
     }
 
     private ClusterStatus build(Map<Integer, Long> reportAges) {
-        ClusterDiagnosis diagnosis = new ClusterDiagnosis(cluster, MAX_REPLICAS);
+        ClusterDiagnosis diagnosis = new ClusterDiagnosis(cluster, tally.partitionsByTopic, MAX_REPLICAS);
         Health health = diagnosis.health(round.unreported());
         for (NodeView node : cluster.nodes()) {
             NodeStatus.Builder row = nodeOf(node);
@@ -87,6 +88,7 @@ final class StatusReport {
                 .setFeatureLevel(cluster.upgrade().level())
                 .setTopics(tally.userTopics)
                 .setPartitions(tally.counts)
+                .setUserPartitions(tally.userCounts)
                 .setAnyNodeMayFail(health.level() != Health.Level.UNAVAILABLE
                         && doubt.isEmpty()
                         && cluster.nodes().stream()
@@ -129,6 +131,8 @@ final class StatusReport {
                             "node " + round.self()
                                     + " cannot ask its peers until it is admitted, so this is only its own view: ask another node"));
         }
+        LeaderChanges.of(round)
+                .ifPresent(often -> all.add(DiagnosisCodec.toProto(often).build()));
         ClusterDiagnosis.warnings(views.values())
                 .forEach(text -> all.add(note(Cause.NODE_WARNING, Severity.WARNING, text)));
         cluster.archive().ifPresent(archive -> archive.findings()
@@ -196,10 +200,12 @@ final class StatusReport {
                 .setLeads(share.leads)
                 .setReplicas(share.replicas)
                 .setNeededBy(registry.size() + share.neededBy.size())
-                .addAllNeededByNames(Stream.concat(registry.stream(), share.neededBy.stream())
-                        .limit(NAMES_SHOWN)
-                        .map(GroupView::name)
-                        .toList());
+                .addAllNeededByNames(
+                        Affected.first(Stream.concat(registry.stream(), share.neededBy.stream())
+                                        .toList())
+                                .stream()
+                                .map(GroupView::name)
+                                .toList());
         node.lastContactMillis().ifPresent(row::setLastContactMs);
         Optional.ofNullable(cluster.upgrade().known().get(node.id())).ifPresent(row::setFeatureLevel);
         node.clock().ifPresent(row::setClock);

@@ -20,6 +20,7 @@ import io.quorate.v1.Partition;
 import io.quorate.v1.Severity;
 import io.quorate.v1.Topic;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -246,7 +247,10 @@ final class StopCheck {
     }
 
     private static Finding finding(Obstacle obstacle, List<String> names) {
-        List<String> some = names.stream().limit(NAMES).toList();
+        List<String> some = names.stream()
+                .sorted(Comparator.comparing(name -> name.startsWith("@")))
+                .limit(NAMES)
+                .toList();
         String more = names.size() > NAMES ? " and " + (names.size() - NAMES) + " more" : "";
         return Finding.newBuilder()
                 .setCause(obstacle.cause())

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.inspection;
 
 import io.quorate.node.api.InternalTopic;
+import io.quorate.node.cluster.diagnosis.Affected;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.CompactionDiagnosis;
@@ -66,7 +67,9 @@ final class Tally {
     final Map<String, List<PartitionRow>> byTopic = new LinkedHashMap<>();
     final List<String> topics;
     final int userTopics;
+    final Map<String, Integer> partitionsByTopic;
     final PartitionCounts counts;
+    final PartitionCounts userCounts;
 
     /** The partitions about which the diagnosis has anything to say. */
     final List<GroupView> unwell;
@@ -89,7 +92,10 @@ final class Tally {
         }
         topics = List.copyOf(byTopic.keySet());
         userTopics = (int) topics.stream().filter(name -> !isInternal(name)).count();
+        partitionsByTopic = Affected.partitionsByTopic(cluster);
         counts = PartitionRow.count(rows);
+        userCounts = PartitionRow.count(
+                rows.stream().filter(row -> !isInternal(row.view().topic())).toList());
         unwell = cluster.partitions().stream()
                 .filter(view -> !view.isServed()
                         || view.isUnderReplicated()

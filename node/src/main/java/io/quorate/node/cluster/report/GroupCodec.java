@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.report;
 
+import io.quorate.internal.v1.GroupReport;
+import io.quorate.internal.v1.ReportRequest;
 import io.quorate.node.api.GroupDescription;
 import io.quorate.node.api.GroupOffsets;
 import io.quorate.node.cluster.coordinator.GroupReports;
+import io.quorate.node.replication.group.GroupGauge;
 import io.quorate.v1.ConsumerGroup;
 import io.quorate.v1.ConsumerGroupKind;
 import io.quorate.v1.ConsumerGroupState;
@@ -11,6 +14,8 @@ import io.quorate.v1.DescribeGroupResponse;
 import io.quorate.v1.GroupMember;
 import io.quorate.v1.GroupPartition;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /** Converts the descriptions of consumer groups to {@code quorate.v1} messages. */
 public final class GroupCodec {
@@ -69,6 +74,30 @@ public final class GroupCodec {
                 .setCoordinatorId(group.coordinatorId())
                 .setCoordinatorPartition(group.coordinatorPartition())
                 .build();
+    }
+
+    /**
+     * Returns the group's row in a list; empty if the request does not ask for it.
+     *
+     * @param gauge empty until the group has been measured
+     */
+    static Optional<GroupReport> row(
+            GroupDescription.Summary group, Optional<GroupGauge> gauge, ReportRequest request) {
+        String chosen = request.getGroupTopic();
+        Optional<Set<String>> stuck = gauge.flatMap(GroupGauge::stuckTopics);
+        if ((request.getStuckGroups() && stuck.filter(Set::isEmpty).isPresent())
+                || (!chosen.isEmpty()
+                        && gauge.filter(known -> known.hasTopic(chosen)).isEmpty())) {
+            return Optional.empty();
+        }
+        GroupReport.Builder row = GroupReport.newBuilder()
+                .setGroup(summary(group))
+                .setMeasured(gauge.isPresent())
+                .setWatched(stuck.isPresent())
+                .addAllStuckTopics(stuck.orElse(Set.of()));
+        gauge.ifPresent(known -> known.lagByTopic()
+                .forEach((topic, lag) -> lag.ifPresent(row.addTopicsBuilder().setTopic(topic)::setLag)));
+        return Optional.of(row.build());
     }
 
     public static List<GroupPartition> positions(List<GroupOffsets.Position> positions) {

@@ -2,7 +2,6 @@
 package io.quorate.node.cluster.report;
 
 import com.google.protobuf.Empty;
-import io.quorate.internal.v1.GroupReport;
 import io.quorate.internal.v1.LogPlace;
 import io.quorate.internal.v1.LogReport;
 import io.quorate.internal.v1.NodeReport;
@@ -58,6 +57,9 @@ public final class Reporter {
 
     /** A chart needs the size of all logs less often than a list does. */
     private static final int CHART_PATIENCE = 15;
+
+    /** The partitions and members in the descriptions for one page of groups. */
+    private static final int DESCRIBED = 4_000;
 
     private final GuardedLoop loop;
     private final Supplier<NodeApi> api;
@@ -163,6 +165,10 @@ public final class Reporter {
             if (request.hasGroupPrefix() || !request.getGroup().isEmpty()) {
                 steps.add(next -> addGroups(request, report, next));
             }
+            if (request.getDescribedGroupsCount() > 0) {
+                steps.add(
+                        next -> addDescriptions(request.getDescribedGroupsList().iterator(), DESCRIBED, report, next));
+            }
             if (request.getPlacesCount() > 0) {
                 steps.add(next -> addPlaces(request.getPlacesList(), report, next));
             }
@@ -182,6 +188,10 @@ public final class Reporter {
             report.setLastEventSequence(node.recorder().lastSequence())
                     .setRegistryIndex(node.registryIndex())
                     .setFurtherNodesHeard(further.size());
+            long now = loop.clock().nanoTime();
+            node.recorder().elections().recent(now).forEach(burst -> report.addElectionBurstsBuilder()
+                    .setAgeMs(TimeUnit.NANOSECONDS.toMillis(now - burst.nanos()))
+                    .setElections(burst.elections()));
             census.roles(roles -> {
                 report.getViewBuilder().addAllLocalGroups(roles.troubled());
                 next.run();
@@ -265,13 +275,7 @@ public final class Reporter {
             SortedMap<Integer, GroupReports> coordinators = node.coordinators().get();
             report.addAllCoordinated(coordinators.keySet());
             if (!request.hasGroupPrefix()) {
-                for (GroupReports groups : coordinators.values()) {
-                    if (groups.outline(request.getGroup()) instanceof Result.Ok<GroupReports.Outline> found) {
-                        addGroup(found.value(), report, next);
-                        return;
-                    }
-                }
-                next.run();
+                describe(request.getGroup(), report::setGroup, next);
                 return;
             }
             Map<String, GroupGauge> gauges = new LinkedHashMap<>();
@@ -279,22 +283,44 @@ public final class Reporter {
             List<GroupDescription.Summary> found = coordinators.values().stream()
                     .flatMap(groups -> groups.list().stream())
                     .filter(group -> group.name().startsWith(request.getGroupPrefix()))
+                    .filter(group -> group.members() > 0 || !request.getStuckGroups())
                     .toList();
-            Consumer<GroupDescription.Summary> add = summary -> {
-                GroupReport.Builder group = GroupReport.newBuilder().setGroup(GroupCodec.summary(summary));
-                GroupGauge gauge = gauges.get(summary.name());
-                if (gauge != null) {
-                    group.setMeasured(true);
-                    gauge.lagByTopic()
-                            .forEach((topic, lag) ->
-                                    lag.ifPresent(group.addTopicsBuilder().setTopic(topic)::setLag));
-                }
-                report.addGroups(group);
-            };
-            Slices.each(loop, found, add, next);
+            Slices.each(
+                    loop,
+                    found,
+                    group -> GroupCodec.row(group, Optional.ofNullable(gauges.get(group.name())), request)
+                            .ifPresent(report::addGroups),
+                    next);
         }
 
-        private void addGroup(GroupReports.Outline outline, NodeReport.Builder report, Runnable next) {
+        /** @param room the partitions and members that the report still takes; the last group may exceed it */
+        private void addDescriptions(Iterator<String> names, int room, NodeReport.Builder report, Runnable next) {
+            if (room <= 0 || !names.hasNext()) {
+                next.run();
+                return;
+            }
+            List<DescribeGroupResponse> found = new ArrayList<>(1);
+            describe(names.next(), found::add, () -> {
+                report.addAllDescribedGroups(found);
+                int used = found.stream()
+                        .mapToInt(group -> group.getPartitionsCount() + group.getMembersCount())
+                        .sum();
+                loop.execute(() -> addDescriptions(names, room - used, report, next));
+            });
+        }
+
+        /** Does nothing for a group that this node does not coordinate. */
+        private void describe(String name, Consumer<DescribeGroupResponse> add, Runnable next) {
+            for (GroupReports groups : node.coordinators().get().values()) {
+                if (groups.outline(name) instanceof Result.Ok<GroupReports.Outline> found) {
+                    describe(found.value(), add, next);
+                    return;
+                }
+            }
+            next.run();
+        }
+
+        private void describe(GroupReports.Outline outline, Consumer<DescribeGroupResponse> add, Runnable next) {
             DescribeGroupResponse.Builder group = GroupCodec.head(outline.group());
             Runnable addPositions = () -> Slices.each(
                     loop,
@@ -302,7 +328,7 @@ public final class Reporter {
                     position -> 1,
                     position -> group.addPartitions(GroupCodec.withPending(position, outline)),
                     () -> {
-                        report.setGroup(group);
+                        add.accept(group.build());
                         next.run();
                     });
             Slices.each(
@@ -321,7 +347,7 @@ public final class Reporter {
                     .filter(ReplicaFacts::isReadyLeader)
                     .flatMap(leader -> census.logOf(place.getGroupId()))
                     .ifPresent(log -> {
-                        logs.add(log);
+                        logs.add(log.setPlace(place));
                         long offset = Math.max(place.getOffset(), log.getLowWatermark());
                         if (offset < log.getCommittedOffset()) {
                             unread.add(Map.entry(log, offset));

@@ -2,7 +2,9 @@
 package io.quorate.node.replication.group;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -14,8 +16,11 @@ public final class GroupGauge {
     private final int members;
     private final List<String> topics;
     private final long[] lags;
+    private final Optional<Set<String>> stuckTopics;
 
-    public GroupGauge(String name, int members, SortedMap<String, OptionalLong> lagByTopic) {
+    public GroupGauge(
+            String name, int members, SortedMap<String, OptionalLong> lagByTopic, Optional<Set<String>> stuckTopics) {
+        this.stuckTopics = stuckTopics;
         this.name = name;
         this.members = members;
         this.topics = List.copyOf(lagByTopic.keySet());
@@ -30,6 +35,15 @@ public final class GroupGauge {
 
     public int members() {
         return members;
+    }
+
+    /** Empty until the coordinator has led for long enough to tell. */
+    public Optional<Set<String>> stuckTopics() {
+        return stuckTopics;
+    }
+
+    public boolean hasTopic(String topic) {
+        return topics.contains(topic);
     }
 
     /** The kept records that the group has not committed; empty where unknown. */

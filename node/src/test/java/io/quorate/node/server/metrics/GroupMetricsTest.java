@@ -8,6 +8,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.quorate.node.replication.group.GroupGauge;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.DoubleStream;
@@ -42,7 +43,7 @@ class GroupMetricsTest {
     }
 
     private static GroupGauge gauge(String name, OptionalLong first, OptionalLong second) {
-        return new GroupGauge(name, 1, new TreeMap<>(Map.of("a", first, "b", second)));
+        return new GroupGauge(name, 1, new TreeMap<>(Map.of("a", first, "b", second)), Optional.empty());
     }
 
     private static DoubleStream values(MetricSnapshot gauge) {

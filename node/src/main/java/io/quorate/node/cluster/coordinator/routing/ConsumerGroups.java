@@ -47,7 +47,7 @@ public final class ConsumerGroups implements StagedOffsets {
                 new GroupCoordinatorType(node, settings, catalog, transactions), metadata, replicas, questions);
         new LocalLeaders(runtime, replicas, catalog).register(questions);
         OffsetFinder finder = new OffsetFinder(node.loop(), node.locator(), catalog, questions);
-        survey = new LagSurvey(node.loop(), runtime, catalog, finder, node.observer());
+        survey = new LagSurvey(node.loop(), runtime, catalog, finder, node.observer(), node.time()::millis);
         rewind = new OffsetRewind(breaks, catalog, node.features());
         limits = new LimitWatch(node.loop().clock(), warnings, node.observer());
         Coordinators coordinators = new Coordinators(runtime, questions);

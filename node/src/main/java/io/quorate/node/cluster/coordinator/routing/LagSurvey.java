@@ -16,6 +16,7 @@ import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.EventLoop;
 import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -24,14 +25,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
-/** Measures members and lag of the groups that this node coordinates, for its metrics. Event loop only. */
+/** Measures members, lag and progress of the groups that this node coordinates. Event loop only. */
 final class LagSurvey {
     private final EventLoop loop;
     private final CoordinatorRuntime<Coordinator> coordinators;
     private final TopicCatalog catalog;
     private final OffsetFinder finder;
     private final ReplicaObserver observer;
+    private final LongSupplier time;
+    /** A new leadership has a new coordinator, whose members first get the time to find it. */
+    private final Map<Coordinator, ProgressWatch> watches = new LinkedHashMap<>();
+
     private boolean running;
 
     LagSurvey(
@@ -39,7 +45,9 @@ final class LagSurvey {
             CoordinatorRuntime<Coordinator> coordinators,
             TopicCatalog catalog,
             OffsetFinder finder,
-            ReplicaObserver observer) {
+            ReplicaObserver observer,
+            LongSupplier time) {
+        this.time = time;
         this.loop = loop;
         this.coordinators = coordinators;
         this.catalog = catalog;
@@ -50,6 +58,7 @@ final class LagSurvey {
     void run() {
         if (!running) {
             running = true;
+            watches.keySet().retainAll(coordinators.serving().values());
             next(coordinators.serving().keySet().iterator(), new ArrayList<>());
         }
     }
@@ -73,7 +82,16 @@ final class LagSurvey {
                 group -> topics.addAll(reports.topicsOf(group)),
                 () -> findMarks(topics, found -> {
                     Map<String, OptionalLong> kept = new TreeMap<>();
-                    coordinator.walk(group -> gauges.add(gauge(group, reports.topicsOf(group), kept, found)), then);
+                    ProgressWatch watch = watches.computeIfAbsent(coordinator, first -> new ProgressWatch(catalog));
+                    watch.begin(loop.clock().nanoTime(), found);
+                    long now = time.getAsLong();
+                    coordinator.walk(
+                            group -> gauges.add(new GroupGauge(
+                                    group.name(),
+                                    group.members().size(),
+                                    lags(group, reports.topicsOf(group), kept, found),
+                                    watch.stuckTopics(group, now))),
+                            then);
                 }));
     }
 
@@ -96,7 +114,7 @@ final class LagSurvey {
      *
      * @param kept remembers the lag of a group without offsets, by topic
      */
-    private GroupGauge gauge(
+    private SortedMap<String, OptionalLong> lags(
             Group group, Set<String> topics, Map<String, OptionalLong> kept, Map<Long, FoundOffset> found) {
         SortedMap<String, OptionalLong> lags = new TreeMap<>();
         topics.stream()
@@ -110,7 +128,7 @@ final class LagSurvey {
                 lags.put(partition.topic(), OptionalLong.of(lag.getAsLong() - read));
             }
         }));
-        return new GroupGauge(group.name(), group.members().size(), lags);
+        return lags;
     }
 
     private OptionalLong keptIn(String topic, Map<Long, FoundOffset> found) {

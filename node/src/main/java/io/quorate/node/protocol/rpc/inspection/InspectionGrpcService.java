@@ -174,10 +174,16 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
     public void listGroupSummaries(
             ListGroupSummariesRequest request, StreamObserver<ListGroupSummariesResponse> client) {
         serve(client, sees -> {
-            String prefix = InspectionRequests.name("prefix", request.getPrefix());
+            InspectionRequests.name("topic", request.getTopic());
+            InspectionRequests.name("prefix", request.getPrefix());
             Page page = InspectionRequests.page(
-                    request.getSort(), request.getLimit(), request.getCursor(), LIST_ORDER_NAME, LIST_ORDER_LAG);
-            return answer -> inspector.groups().list(prefix, request.getContains(), page, sees, answer);
+                    request.getSort(),
+                    request.getLimit(),
+                    request.getCursor(),
+                    LIST_ORDER_NAME,
+                    LIST_ORDER_LAG,
+                    LIST_ORDER_HEALTH);
+            return answer -> inspector.groups().list(request, page, sees, answer);
         });
     }
 

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.coordinator.routing;
+
+import io.quorate.node.api.FoundOffset;
+import io.quorate.node.cluster.coordinator.TopicCatalog;
+import io.quorate.node.cluster.coordinator.state.Group;
+import io.quorate.node.cluster.diagnosis.GroupDiagnosis;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the groups of one coordinator that are stuck, for the {@link GroupDiagnosis} to confirm. It reads no log: a
+ * record is old if an earlier survey has seen it. Event loop only.
+ */
+final class ProgressWatch {
+    private record Survey(long nanos, Map<Long, FoundOffset> ends, Set<String> withMembers) {}
+
+    private final TopicCatalog catalog;
+    private Survey current = new Survey(0, Map.of(), Set.of());
+    /** Is at least {@link GroupDiagnosis#STUCK_AFTER} old, and about twice that at most. */
+    private @Nullable Survey past;
+    /** Becomes {@link #past} when it is old enough. */
+    private @Nullable Survey next;
+
+    ProgressWatch(TopicCatalog catalog) {
+        this.catalog = catalog;
+    }
+
+    /** Begins a survey, which then calls {@link #stuckTopics} for each group. */
+    void begin(long nanos, Map<Long, FoundOffset> ends) {
+        current = new Survey(nanos, ends, new TreeSet<>());
+        if (next == null || nanos - next.nanos() > GroupDiagnosis.STUCK_AFTER.toNanos()) {
+            past = next;
+            next = current;
+        }
+    }
+
+    /** Empty until there is an old survey. A job that starts finds old records, so it must have had members then too. */
+    Optional<Set<String>> stuckTopics(Group group, long nowMillis) {
+        boolean hasMembers = !group.members().isEmpty();
+        if (hasMembers) {
+            current.withMembers().add(group.name());
+        }
+        return Optional.ofNullable(past)
+                .map(then -> hasMembers && then.withMembers().contains(group.name())
+                        ? since(then, group, nowMillis)
+                        : Set.of());
+    }
+
+    private Set<String> since(Survey then, Group group, long nowMillis) {
+        Set<Long> waiting = new TreeSet<>();
+        group.offsets().forEach((partition, stored) -> {
+            if (!GroupDiagnosis.isRecent(stored.timeMillis(), nowMillis) && waits(then, partition, stored.offset())) {
+                waiting.add(partition);
+            }
+        });
+        // Kafka's consumers may begin at the end, or keep their offsets elsewhere. So only their commits count.
+        if (!group.hasSubscribers()) {
+            group.owners().keySet().stream()
+                    .filter(partition -> !group.offsets().containsKey(partition) && waits(then, partition, 0))
+                    .forEach(waiting::add);
+        }
+        waiting.removeAll(group.staged().keySet());
+        Set<String> topics = new TreeSet<>();
+        waiting.forEach(partition -> catalog.name(partition).ifPresent(name -> topics.add(name.topic())));
+        topics.removeIf(topic -> group.members().values().stream()
+                .noneMatch(member -> member.profile().topics().contains(topic)));
+        return topics;
+    }
+
+    /** The ends are stable offsets, so records behind an open transaction do not count. */
+    private boolean waits(Survey then, long partition, long offset) {
+        FoundOffset before = then.ends().get(partition);
+        FoundOffset now = current.ends().get(partition);
+        return before != null && now != null && Math.max(offset, now.marks().lowWatermark()) < before.offset();
+    }
+}
