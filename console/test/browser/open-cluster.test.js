@@ -475,6 +475,38 @@ describe('the voters of the registry', () => {
   });
 });
 
+describe('a stuck group', () => {
+  inBrowser('is in the headline of the overview, which leads to it, and is marked in the list', async page => {
+    const {groups, ...list} = await cluster.call('GET /v1/summaries/groups?prefix=billing');
+    const row = {...groups[0], stuck: true, health: 'HEALTH_UNAVAILABLE', lag: '1', lagMs: '480000'};
+    const finding = {cause: 'groups-stuck', severity: 'SEVERITY_WARNING', sentence: '1 group is stuck: "billing"', evidence: [], remedy: '', nodeId: 0, partitions: []};
+    // A real group takes a minute to count as stuck.
+    await page.route('**/v1/summaries/groups*', route => route.fulfill({json: {...list, groups: [row], findings: [finding]}}));
+    await open(page, '');
+
+    await heading(page, /^Healthy, but .*1 group is stuck/).waitFor();
+    await page.getByRole('link', {name: 'billing', exact: true}).waitFor();
+    await follow(page, 'All groups');
+    await table(page, 'Consumer groups').getByRole('row', {name: /billing Stuck .* 8 min/}).waitFor();
+  });
+});
+
+describe('a node', () => {
+  inBrowser('is drained from its screen, where the drain also ends', async page => {
+    const dialog = page.getByRole('dialog', {name: 'Drain node 3'});
+    await open(page, 'nodes/3');
+    for (const drained of [true, false]) {
+      await press(page, 'Drain');
+      await dialog.getByLabel('End the drain instead').setChecked(!drained);
+      await press(dialog, 'Preview');
+      await see(dialog, drained ? 'It is not drained now' : 'It is drained now');
+      await press(dialog, 'Drain');
+      await dialog.waitFor({state: 'hidden'});
+      assert.equal((await cluster.call('GET /v1/nodes/3/can-stop')).drained, drained);
+    }
+  });
+});
+
 describe('an answer that is lacking or late', () => {
   const refuse = (reason, message) => route => route.fulfill({status: 503, json: {error: {reason, message, retryable: true}}});
 
@@ -556,7 +588,7 @@ describe('a newcomer', () => {
 
   inBrowser('opens the printed address, starts the writer, kills the leader, and finds the new generation, its cause and 0 lost', async page => {
     await page.goto(cluster.address);
-    await heading(page, 'Healthy').waitFor();
+    await heading(page, /^Healthy/).waitFor();
     await follow(page, 'Faults');
     await press(page, 'Start the writer');
     await writerReaches(page, 50);
@@ -581,7 +613,7 @@ describe('a newcomer', () => {
 
   inBrowser('needs only the button of the overview to see an election under load', async page => {
     await page.goto(cluster.address);
-    await heading(page, 'Healthy').waitFor();
+    await heading(page, /^Healthy/).waitFor();
 
     await press(page, 'Kill the leader');
 
@@ -599,6 +631,7 @@ describe('without a majority', () => {
     await page.goto(cluster.addressOfNode(survivor));
 
     await heading(page, 'Unavailable').waitFor();
+    await see(page.locator('.verdict'), /topics take no writes: orders, .*; groups cannot commit/);
     await heading(page, 'Findings').waitFor();
     await see(page, `No report from nodes ${[1, 2, 3].filter(id => id !== survivor).join(' and ')}`);
     await assertAccessible(page);

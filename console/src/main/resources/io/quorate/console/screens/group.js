@@ -6,7 +6,7 @@ import {html, nothing, vars} from '../core/html.js';
 import {query} from '../core/query.js';
 import {go, link, param} from '../core/router.js';
 import {actionButton} from '../ui/action.js';
-import {explained} from '../ui/health.js';
+import {explained, health} from '../ui/health.js';
 import {choices, figures, heading, nodeLink, none, notice, panel, partitionLink, status, tag} from '../ui/parts.js';
 import {empty, loaded, needs} from '../ui/states.js';
 import {paged, table} from '../ui/table.js';
@@ -18,9 +18,11 @@ const PREVIEW_ROWS = 8;
 export const unknown = html`<span class="muted">unknown</span>`;
 
 /** @param {Api['ConsumerGroup']} group */
-export const groupState = ({state}) => (state === 'CONSUMER_GROUP_STATE_EMPTY'
-  ? status('idle', 'Empty')
-  : status(state === 'CONSUMER_GROUP_STATE_STABLE' ? 'ok' : 'info', capital(words(state, 'CONSUMER_GROUP_STATE'))));
+export const groupState = ({state}) => capital(words(state, 'CONSUMER_GROUP_STATE'));
+
+/** The colour of a group's diagnosis, and its worst finding in a few words. @param {Pick<Api['GroupSummary'], 'health' | 'cause'> & {stuck?: boolean}} group */
+export const groupHealth = ({health: state, cause, stuck}) => (stuck ? status('bad', 'Stuck')
+  : state === 'HEALTH_UNSPECIFIED' ? unknown : health(state, state === 'HEALTH_HEALTHY' ? '' : cause.replaceAll('-', ' ')));
 
 /** @param {string} name */
 export function groupScreen(name) {
@@ -36,7 +38,8 @@ export function groupScreen(name) {
   }
   const lag = query('GET /v1/groups/{group}/lag', {group: name}, {everyMs: 3_000});
   const topics = [...new Set(described.partitions.map(each => each.topic))];
-  const about = html`${groupState(group)}<span>generation ${group.generation}</span><p>coordinated by ${nodeLink(group.coordinatorId)}</p>
+  const found = query('GET /v1/explain', {group: name}).data?.explanations[0];
+  const about = html`${found ? groupHealth({health: found.health, cause: found.findings[0]?.cause ?? ''}) : nothing}<span>${groupState(group).toLowerCase()} in generation ${group.generation}</span><p>coordinated by ${nodeLink(group.coordinatorId)}</p>
     ${group.kind === 'CONSUMER_GROUP_KIND_CLASSIC' ? tag('classic') : nothing}`;
   const tools = choices('List', 'view', [['partitions', 'Partitions'], ['members', 'Members']], {cursor: '', sort: ''});
   return html`
@@ -72,8 +75,8 @@ const diagnosis = group => panel(
   {tools: html`<code class="muted">${quorate('explain', [], {group})}</code>`},
 );
 
-/** The ids of members are often UUIDs. @param {Api['GroupMember'] | undefined} member @param {string} id */
-const memberName = (member, id) => html`<code title=${id}>${member?.instanceId || (id.length > 24 ? `${id.slice(0, 8)}…${id.slice(-4)}` : id)}</code>`;
+/** An id often ends in random digits. Only those are cut, since the user chose the rest. @param {Api['GroupMember'] | undefined} member @param {string} id */
+const memberName = (member, id) => html`<code title=${id}>${member?.instanceId || id.replace(/[\da-f]{8}(?:-?[\da-f]{4}){2,6}$/, random => `${random.slice(0, 8)}…`)}</code>`;
 
 /** @param {Api['DescribeGroupResponse']} described @param {Api['PartitionLag'][] | undefined} timed */
 function partitions(described, timed) {
@@ -99,7 +102,7 @@ function partitions(described, timed) {
         : html`<a href=${link(['records'], {topic, partition, from: 'offset', offset: committed})} title="The records that the group reads next">${count(committed)}</a>`)},
       {title: 'End of the log', kind: 'number', cell: ({highWatermark}) => (highWatermark === undefined ? unknown : count(highWatermark))},
       {title: 'Last commit', kind: 'number', cell: ({commitTimeMs}) => (commitTimeMs === '0' ? none : html`<span title=${moment(commitTimeMs)}>${ago(Number(described.nowMs) - Number(commitTimeMs))}</span>`)},
-      {title: 'Owner', cell: ({owner, revoking, nextOwner}) => html`${owner ? member(owner) : none} ${revoking ? tag('gives it up', 'info') : nothing}
+      {title: 'Owner', cell: ({owner, revoking, nextOwner}) => html`${owner ? member(owner) : none} ${revoking ? tag('handing over', 'info') : nothing}
         ${nextOwner ? html`<div class="note">next: ${member(nextOwner)}</div>` : nothing}`},
     ],
   }));

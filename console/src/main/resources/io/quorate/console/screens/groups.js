@@ -1,14 +1,14 @@
 // The list of consumer groups.
 import {quorate} from '../core/commands.js';
-import {count, plural} from '../core/format.js';
+import {count, duration, plural} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
 import {query} from '../core/query.js';
 import {link, param} from '../core/router.js';
 import {nameFilter, noMatch, wantedNames} from '../ui/names.js';
-import {heading, nodeLink, none, notice, panel, tag, topicLink} from '../ui/parts.js';
+import {heading, none, notice, panel, tag, topicLink} from '../ui/parts.js';
 import {loaded, noneYet} from '../ui/states.js';
 import {pager, table} from '../ui/table.js';
-import {groupScreen, groupState, unknown} from './group.js';
+import {groupHealth, groupScreen, groupState, unknown} from './group.js';
 
 const SHOWN_TOPICS = 3;
 
@@ -18,8 +18,8 @@ export function groups([name]) {
     return groupScreen(name);
   }
   const sortedBy = param('sort') === 'name' ? 'name' : 'lag';
-  const sort = sortedBy === 'name' ? 'LIST_ORDER_NAME' : 'LIST_ORDER_LAG';
-  const source = query('GET /v1/summaries/groups', {...wantedNames(), sort, cursor: param('cursor'), limit: 50}, {everyMs: 3_000, slot: 'groups'});
+  const sort = sortedBy === 'name' ? 'LIST_ORDER_NAME' : 'LIST_ORDER_HEALTH';
+  const source = query('GET /v1/summaries/groups', {...wantedNames(), sort, cursor: param('cursor'), limit: 50, diagnose: true}, {everyMs: 3_000, slot: 'groups'});
   const body = loaded(source, ({groups: rows, total, nextCursor, missingCoordinators}) => html`
     ${missingCoordinators > 0 ? html`<div class="padded">${notice('warn', html`Groups may be missing: no answer from ${plural(missingCoordinators, 'partition')} of ${topicLink('@groups')}.`)}</div>` : nothing}
     ${total > 0 ? html`${groupTable(rows, sortedBy)}${pager(plural(total, 'group'), nextCursor)}` : missingCoordinators > 0 ? nothing : noGroups()}`);
@@ -37,10 +37,11 @@ export const groupTable = (summaries, sortedBy) => table({
   key: group => group.name,
   columns: [
     {title: 'Group', sort: 'name', kind: 'wide', cell: ({name, kind}) => html`<div class="row"><a href=${link(['groups', name])}>${name}</a>${kind === 'CONSUMER_GROUP_KIND_CLASSIC' ? tag('classic') : nothing}</div>`},
-    {title: 'State', cell: groupState},
+    {title: 'Health', look: 'beside', cell: groupHealth},
+    {title: 'State', look: 'minor', cell: groupState},
     {title: 'Members', kind: 'number', cell: group => count(group.members)},
     {title: 'Lag', sort: 'lag', kind: 'number', cell: ({lag}) => (lag === undefined ? unknown : count(lag))},
-    {title: 'Coordinator', cell: group => nodeLink(group.coordinatorId)},
+    {title: 'Behind by', kind: 'number', cell: ({lag, lagMs}) => (lagMs === undefined ? unknown : lag === '0' ? none : duration(lagMs))},
     {title: 'Topics', cell: ({topics}) => (topics.length === 0 ? none : html`<div class="row">
       ${topics.slice(0, SHOWN_TOPICS).map(topicLink)}
       ${topics.length > SHOWN_TOPICS ? html`<span class="muted">and ${topics.length - SHOWN_TOPICS} more</span>` : nothing}</div>`)},

@@ -1,4 +1,5 @@
 // One node: its state, load, events, partitions and settings, and the changes to its membership.
+import {call} from '../core/api.js';
 import {quorate} from '../core/commands.js';
 import {ago, bytes, count, duration, moment, plural, sentence, words} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
@@ -33,7 +34,7 @@ export function nodeScreen(id) {
   const about = html`${nodeState(node)}<span>${since(node)}</span>${nodeId === cluster.metadataLeaderId ? tag('leads the registry', 'accent') : nothing}${cluster.metadataVoterIds.includes(nodeId) ? tag('votes in the registry') : nothing}`;
   const others = cluster.nodes.filter(other => other !== node && ['NODE_STANDING_ACTIVE', 'NODE_STANDING_ADDED'].includes(other.standing));
   const actions = standing === 'NODE_STANDING_REMOVED' ? undefined : html`
-    ${standing === 'NODE_STANDING_LOST' ? readmit(nodeId) : nothing}${others.length > 0 ? html`${replace(nodeId, others)}${remove(nodeId)}` : nothing}`;
+    ${standing === 'NODE_STANDING_LOST' ? readmit(nodeId) : nothing}${others.length > 0 ? html`${drain(nodeId)}${replace(nodeId, others)}${remove(nodeId)}` : nothing}`;
   const view = param('view');
   return html`
     ${heading(`Node ${id}`, {about, actions})}
@@ -139,6 +140,24 @@ const readmit = nodeId => actionButton({
   command: () => quorate('node readmit', [nodeId]),
   done: answer => sentence(answer.message),
 }, 'primary');
+
+/** @param {number} nodeId */
+const drain = nodeId => actionButton({
+  label: 'Drain',
+  title: `Drain node ${nodeId}`,
+  about: 'The node hands over its leaderships and keeps its replicas, so that you can stop it. It stays drained, also through restarts, until you end that here.',
+  right: {operation: 'alter'},
+  fields: [{name: 'undo', label: 'End the drain instead', type: 'checkbox'}],
+  route: CHANGE,
+  request: (value, requestId) => ({drainNode: {nodeId, undo: value('undo') !== ''}, requestId}),
+  command: value => (value('undo') ? quorate('node undrain', [nodeId]) : quorate('node drain', [nodeId])),
+  preview: async () => {
+    const {drained, leads, canStop, findings: obstacles} = await call('GET /v1/nodes/{nodeId}/can-stop', {nodeId});
+    const present = `It is ${drained ? '' : 'not '}drained now, and has ${plural(leads, 'leadership')}.`;
+    return html`${notice(canStop ? 'info' : 'warn', `${present} ${canStop ? 'No quorum needs it.' : 'Do not stop it yet.'}`)}${obstacles.length > 0 ? findings(obstacles) : nothing}`;
+  },
+  done: answer => sentence(answer.message),
+});
 
 /** @param {number} nodeId @param {Api['NodeStatus'][]} others */
 const replace = (nodeId, others) => actionButton({

@@ -8,7 +8,7 @@ import {query} from '../core/query.js';
 import {link, linkWith, param} from '../core/router.js';
 import {chart} from '../ui/chart.js';
 import {eventList, happenings, NOTABLE} from '../ui/events.js';
-import {atLeast, findings, health, nodeState, silence, stateOfNode, toneOf} from '../ui/health.js';
+import {atLeast, findings, health, nodeState, silence, stateOfNode, toneOf, withRegistry} from '../ui/health.js';
 import {icon} from '../ui/icons.js';
 import {choices, heading, nodeLink, none, panel, status, tag, topicLink} from '../ui/parts.js';
 import {empty, loaded, needs, noneYet, STALE_MS} from '../ui/states.js';
@@ -26,37 +26,57 @@ const SERIES = [
   {title: 'Append latency, p99', of: each => each.appendP99Ms, format: duration},
 ];
 
+const SEVERITIES = ['SEVERITY_OUTAGE', 'SEVERITY_WARNING', 'SEVERITY_INFO'];
+
+/** The findings that leave a cluster healthy, although its users feel them. */
+const LASTING = ['leaders-change-often', 'groups-stuck', 'coordinator-unavailable'];
+
 export function overview() {
   if (!mayInspect()) {
-    return html`${heading('Overview')}${mayInspect() === false ? busiestTopics() : nothing}<div class="panel">${needs({operation: 'describe'}, () => '')}</div>`;
+    return html`${heading('Overview')}${mayInspect() === false ? html`${findingsPanel(stuckGroups())}${busiestTopics()}` : nothing}<div class="panel">${needs({operation: 'describe'}, () => '')}</div>`;
   }
   const source = clusterStatus();
   const cluster = source.data;
   if (!cluster) {
     return html`${heading('Overview')}<div class="panel">${loaded(source, () => '')}</div>`;
   }
+  const all = [...cluster.findings, ...stuckGroups()].toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
   return html`
-    ${verdict(cluster, source.error ? Date.now() - (source.receivedAt ?? 0) : 0)}
-    ${cluster.findings.length > 0 ? panel('Findings', findings(cluster.findings), {note: 'The worst first'}) : nothing}
+    ${verdict(cluster, all, source.error ? Date.now() - (source.receivedAt ?? 0) : 0)}
+    ${findingsPanel(all)}
     ${connection.dev && cluster.health === 'HEALTH_HEALTHY' ? invitation() : nothing}
     ${loadPanel(cluster.figures)}
     ${nodesPanel(cluster)}
     <div class="split even">${busiestTopics()}${latestEvents()}</div>`;
 }
 
-/** @param {Api['ClusterStatus']} cluster @param {number} unansweredMs */
-function verdict(cluster, unansweredMs) {
+/** @param {import('../ui/health.js').Finding[]} all */
+const findingsPanel = all => (all.length > 0 ? panel('Findings', findings(all), {note: 'The worst first'}) : nothing);
+
+/** The findings about the groups that the user may describe. @returns {import('../ui/health.js').Finding[]} */
+function stuckGroups() {
+  const {data} = query('GET /v1/summaries/groups', {stuck: true, sort: 'LIST_ORDER_LAG', limit: 5});
+  const groups = data?.groups.flatMap(({group}) => (group ? [group.name] : []));
+  return data?.findings.map(finding => (finding.cause === 'groups-stuck' ? {...finding, groups} : finding)) ?? [];
+}
+
+/** @param {Api['ClusterStatus']} cluster @param {Api['Finding'][]} all @param {number} unansweredMs */
+function verdict(cluster, all, unansweredMs) {
   const stale = unansweredMs > STALE_MS;
-  const tone = stale ? 'bad' : toneOf(cluster.health);
+  const but = cluster.health === 'HEALTH_HEALTHY' ? all.filter(({cause}) => LASTING.includes(cause)).map(finding => finding.sentence.split(':')[0]).join(', and ') : '';
+  const tone = stale ? 'bad' : but ? 'warn' : toneOf(cluster.health);
   const [, word, rest] = /^(\w+): (.*)$/s.exec(cluster.sentence) ?? ['', cluster.health.slice('HEALTH_'.length).toLowerCase(), cluster.sentence];
-  const {total = 0, unavailable = 0, underReplicated = 0, moving = 0} = cluster.partitions ?? {};
+  const {total = 0, unavailable = 0, underReplicated = 0, moving = 0} = cluster.userPartitions ?? cluster.partitions ?? {};
+  // The findings have the causes of an outage, so the first line has only its effects.
+  const effects = (rest ?? '').split('; ').filter(part => !all.some(finding => finding.sentence.split('; ').includes(part)));
+  const summary = cluster.health === 'HEALTH_UNAVAILABLE' && effects.length > 0 ? effects.join('; ') : withRegistry(rest ?? '');
   const partitions = link(['topics'], {view: 'partitions'});
   return html`
     <div class="verdict ${tone}">
       ${icon(tone)}
       <div>
-        <h1 tabindex="-1">${stale ? 'No answer' : capital(word ?? '')}</h1>
-        <p>${stale ? `This page shows what node ${cluster.coverage?.nodeId} said ${ago(unansweredMs)}. Other nodes may still answer at their own addresses.` : sentence(rest ?? '')}</p>
+        <h1 tabindex="-1">${stale ? 'No answer' : `${capital(word ?? '')}${but && `, but ${but}`}`}</h1>
+        <p>${stale ? `This page shows what node ${cluster.coverage?.nodeId} said ${ago(unansweredMs)}. Other nodes may still answer at their own addresses.` : sentence(summary)}</p>
       </div>
       <dl>
         <div><dt>Topics</dt><dd><a href=${link(['topics'])}>${count(cluster.topics)}</a></dd></div>

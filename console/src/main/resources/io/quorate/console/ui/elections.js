@@ -4,7 +4,7 @@ import {count, duration, moment, sentence} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
 import {clusterEvents, now} from '../core/live.js';
 import {latest, load} from '../core/query.js';
-import {deed, happenings, iconOfEvent, kinds, toneOfEvent} from './events.js';
+import {causeOf, deed, happenings, iconOfEvent, kinds, toneOfEvent} from './events.js';
 import {silence} from './health.js';
 import {nodeLink, none} from './parts.js';
 import {empty, loaded} from './states.js';
@@ -15,20 +15,8 @@ const BEFORE_MS = 5_000;
 const AFTER_MS = 2_000;
 const MOST_STEPS = 40;
 
-/** @type {Record<string, string>} */
-const CAUSES = {
-  NO_LEADER: 'there was no leader',
-  LEADER_SILENT: 'the leader fell silent',
-  LEADER_DISCONNECTED: 'the connection with the leader broke',
-  LOST_BEFORE: 'an earlier election had no winner',
-  HANDED_OVER: 'the leader handed over',
-};
-
 const CAUSING = kinds('PEER_DISCONNECTED', 'NODE_STOPPING', 'DISK_STALLED', 'DISK_FULL', 'REPLICA_FAILED', 'REPLICA_QUARANTINED');
 const VOTING = kinds('LEADERSHIP_LOST', 'PRE_VOTE_STARTED', 'PRE_VOTE_REFUSED', 'ELECTION_STARTED', 'VOTE_GRANTED', 'VOTE_REFUSED', 'BECAME_LEADER', 'RAFT');
-
-/** @param {Api['Generation']} generation */
-export const causeOf = ({cause}) => CAUSES[cause] ?? cause.toLowerCase().replaceAll('_', ' ');
 
 /**
  * The newest generations. They are asked for again as soon as the leader changes.

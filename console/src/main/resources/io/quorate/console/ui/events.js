@@ -3,7 +3,6 @@ import {count, moment} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
 import {link} from '../core/router.js';
 import {icon} from './icons.js';
-import {partitionLink} from './parts.js';
 
 /** @typedef {Api['Event']['kind']} Kind */
 /** @typedef {Kind extends `EVENT_KIND_${infer Name}` ? Name : never} Name */
@@ -32,21 +31,35 @@ export const iconOfEvent = kind => icon(kind === 'EVENT_KIND_BECAME_LEADER' ? 'l
 /** @param {Api['ClusterEvent'][]} rows @returns {Happening[]} */
 export const happenings = rows => rows.flatMap(({event, ...row}) => (event ? [{...event, ...row, at: Number(event.timeMs)}] : []));
 
+/** @type {Record<string, string>} */
+const CAUSES = {
+  NO_LEADER: 'there was no leader',
+  LEADER_SILENT: 'the leader fell silent',
+  LEADER_DISCONNECTED: 'the connection with the leader broke',
+  LOST_BEFORE: 'an earlier election had no winner',
+  HANDED_OVER: 'the leader handed over',
+};
+
+/** Why an election was held. @param {{cause: string}} election */
+export const causeOf = ({cause}) => CAUSES[cause] ?? cause.toLowerCase().replaceAll('_', ' ');
+
 /** What the node did. @param {Happening} event */
-export const deed = ({kind, folded, generation, sentence}) => (kind === 'EVENT_KIND_BECAME_LEADER' && folded <= 1 ? `won generation ${generation}` : sentence);
+export const deed = ({kind, folded, generation, sentence}) => (kind !== 'EVENT_KIND_BECAME_LEADER' ? sentence : folded <= 1 ? `won generation ${generation}` : 'won the elections');
 
 /** The address of the story of an election. @param {string} topic @param {number} partition @param {string} generation */
 export const storyLink = (topic, partition, generation) => link(['timeline'], {topic, partition, generation});
 
-/** @param {Happening} event */
+/** Leaves out the middle of a long name, since names differ at either end. @param {string} name @param {string} href */
+const shortLink = (name, href) => html`<a href=${href} title=${name}>${name.length > 40 ? `${name.slice(0, 20)}…${name.slice(-19)}` : name}</a>`;
+
+/** Begins the sentence of an event. @param {Happening} event */
 function subject({groupId, topic, partition, folded, partitionCount, partitions, kind, generation}) {
   if (folded > 1) {
-    return html`${count(partitionCount)} partitions, such as ${partitions[0]}`;
+    const example = partitions.find(name => /^[^@].*\//.test(name));
+    return html`${count(partitionCount)} partitions${example ? html`, such as ${shortLink(example, link(['topics', ...example.split('/')]))}` : nothing}: `;
   }
-  if (topic && kind === 'EVENT_KIND_BECAME_LEADER') {
-    return html`<a href=${storyLink(topic, partition, generation)}>${topic}/${partition}</a>`;
-  }
-  return topic ? partitionLink(topic, partition) : groupId === '0' ? 'registry' : nothing;
+  const href = kind === 'EVENT_KIND_BECAME_LEADER' ? storyLink(topic, partition, generation) : link(['topics', topic, partition]);
+  return topic ? html`${shortLink(`${topic}/${partition}`, href)}: ` : groupId === '0' ? 'Registry: ' : nothing;
 }
 
 /** @param {Happening[]} events in the order in which they are shown @param {{millis?: boolean}} options */
@@ -56,7 +69,8 @@ export const eventList = (events, {millis = false} = {}) => html`
       <li class=${toneOfEvent(event.kind)}>
         <time>${moment(event.at, {millis})}</time>
         ${iconOfEvent(event.kind)}
-        <span><strong>Node ${event.nodeId}</strong> ${deed(event)}</span>
-        <span class="subject">${subject(event)}</span>
+        <span>
+          ${subject(event)}<strong>Node ${event.nodeId}</strong> ${deed(event)}${event.kind === 'EVENT_KIND_BECAME_LEADER' && event.cause ? `, because ${causeOf(event)}` : ''}
+        </span>
       </li>`)}
   </ol>`;

@@ -8,6 +8,8 @@ import {command, none, status} from './parts.js';
 
 /** @typedef {import('./parts.js').Tone} Tone */
 
+/** With the groups that it is about. @typedef {Api['Finding'] & {groups?: string[]}} Finding */
+
 /** @type {Record<string, Tone>} */
 const TONES = {
   HEALTH_HEALTHY: 'ok',
@@ -74,8 +76,11 @@ export const sizeOfLog = ({bytes: size, lowWatermark, highWatermark}) =>
 /** Links a name such as `orders/0`. The registry has no screen. @param {string} name */
 export function namedPartition(name) {
   const [, topic, partition] = /^(.+)\/(\d+)$/.exec(name) ?? [];
-  return topic && partition ? html`<a href=${link(['topics', topic, partition])}>${name}</a>` : html`<span>${name}</span>`;
+  return topic && partition ? html`<a href=${link(['topics', topic, partition])}>${name}</a>` : html`<span>${name === 'metadata' ? 'registry' : name}</span>`;
 }
+
+/** In a list of partitions, a node calls the registry "metadata". @param {string} text */
+export const withRegistry = text => text.replace(/(?<=(?<!writes): |replica of |log of )metadata(?![\w./-])/g, 'the registry');
 
 /** A text of a node, in which commands stand between backticks. @param {string} text */
 export const withCode = text => text.split('`').map((part, at) => (at % 2 === 1 ? html`<code>${part}</code>` : withPages(part)));
@@ -90,17 +95,18 @@ function remedy({cause, remedy: text}) {
   return html`<div class="remedy">${icon('arrow')}<div><p>${withCode(sentence(text))}${more}</p>${commandsToCopy(text).map(command)}</div></div>`;
 }
 
-/** @param {Api['Finding'][]} all */
+/** @param {Finding[]} all */
 export const findings = all => html`
   <ul class="findings">
     ${all.map(finding => html`
       <li class=${toneOf(finding.severity)}>
         ${icon(toneOf(finding.severity))}
         <div>
-          <p><span class="unseen">${words(finding.severity, 'SEVERITY')}: </span><strong>${withCode(sentence(finding.sentence))}</strong></p>
+          <p><span class="unseen">${words(finding.severity, 'SEVERITY')}: </span><strong>${withCode(sentence(withRegistry(finding.sentence)))}</strong></p>
           ${finding.evidence.length > 0 ? html`<ul class="evidence">${finding.evidence.map(fact => html`<li>${fact}</li>`)}</ul>` : nothing}
           ${finding.remedy ? remedy(finding) : nothing}
-          ${finding.nodeId || finding.partitions.length > 0 ? html`
+          ${finding.groups ? html`<div class="leads">${finding.groups.map(name => html`<a href=${link(['groups', name])}>${name}</a>`)}<a href=${link(['groups'])}>All groups</a></div>` : nothing}
+          ${finding.nodeId || finding.partitions.length > 0 || finding.cause === 'leaders-change-often' ? html`
             <div class="leads">
               ${finding.nodeId ? html`<a href=${link(['nodes', finding.nodeId])}>node ${finding.nodeId}</a>` : nothing}
               ${finding.partitions.map(namedPartition)}
