@@ -168,6 +168,8 @@ public enum Invariant {
     REVOKED_WITHIN_FIVE_SECONDS,
     /** A user writes and reads no more at a node than its quota allows. */
     STAYS_WITHIN_ITS_QUOTA,
+    /** No count of a namespace grows beyond its limit, and no node forgets a limit. */
+    WITHIN_ITS_LIMITS,
     /** A session that waits for its pace is never refused for its quota. */
     SLOWED_INSTEAD_OF_REFUSED,
     /** The audit log has no action twice or that was not done, and no secret. */

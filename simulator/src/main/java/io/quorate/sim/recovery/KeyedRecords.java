@@ -19,7 +19,7 @@ import java.util.Optional;
 
 /** The records of compacted topics in the runs with an operator. Each batch has one record, so it stays whole or goes. */
 final class KeyedRecords {
-    private static final String PREFIX = "table-";
+    static final String PREFIX = "table-";
     private static final int KEYS = 4;
 
     /** Packs drop aborted records. So those of transactions pass for shared ones, although no other has their key. */

@@ -41,6 +41,7 @@ public final class OperatorRun {
     private static final long TRANSACTION_SALT = 0x5472616E73L;
     private static final long ARCHIVE_SALT = 0x4275636B6574L;
     private static final int ARCHIVE_IN_ONE_RUN_OF = 3;
+    private static final long TEAMS_SALT = 0x5465616D73L;
     private static final int STATUS_EVERY_STEPS = 12;
     private static final int MEND_EVERY_MILLIS = 400;
     private static final int WHOLE_WITHIN_MILLIS = 40_000;
@@ -65,6 +66,7 @@ public final class OperatorRun {
     private final Commands commands;
     private final OfflineCommands offline;
     private final Optional<OperatorArchive> archive;
+    private final Optional<Teams> teams;
     private final int founders;
     private final boolean compacts;
     private long slowestConvergenceMillis;
@@ -82,6 +84,7 @@ public final class OperatorRun {
         health = new HealthChecker(cluster, faults);
         commands = new Commands(cluster, clients, faults, compacts);
         archive = archives ? Optional.of(new OperatorArchive(cluster, clients, faults, timeline)) : Optional.empty();
+        teams = new Prng(seed ^ TEAMS_SALT).nextInt(3) == 0 ? Optional.of(new Teams(cluster)) : Optional.empty();
         offline = new OfflineCommands(
                 cluster, clients, faults, voters, this::work, () -> archive.ifPresent(OperatorArchive::onNewLife));
         cluster.nodes.forEach(node -> node.observe(voters));
@@ -175,6 +178,7 @@ public final class OperatorRun {
         if (use == 0) {
             bucket.runTwin();
         } else if (use == 1 && !clients.present().isEmpty()) {
+            teams.ifPresent(Teams::liftLimits);
             bucket.restoreTopic(cluster.any(clients.present()));
         } else {
             long wholeMillis = cluster.wallMillis();
@@ -217,6 +221,7 @@ public final class OperatorRun {
         if (cluster.oneIn(2)) {
             commands.add(cluster.nodes.get(founders));
         }
+        teams.ifPresent(Teams::sendAny);
         work(1_000);
         victim.ifPresent(commands::remove);
     }
@@ -249,6 +254,7 @@ public final class OperatorRun {
 
     private void sendCommands() {
         for (int left = 1 + cluster.prng.nextInt(5); left > 0; left--) {
+            teams.ifPresent(Teams::sendAny);
             commands.sendAny();
             work(cluster.prng.nextInt(500));
         }
@@ -278,6 +284,7 @@ public final class OperatorRun {
             cluster.pass(STEP_MILLIS);
             faults.observe();
             health.observe();
+            teams.ifPresent(Teams::observe);
         }
     }
 
