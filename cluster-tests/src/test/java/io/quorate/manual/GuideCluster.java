@@ -27,7 +27,7 @@ final class GuideCluster implements AutoCloseable {
     private static final Pattern PORTS = Pattern.compile("(client|http|kafka)\\.listen: \"127\\.0\\.0\\.1:(\\d+)\"");
     private static final Map<String, Integer> USUAL_PORTS = Map.of("client", 7400, "http", 7600, "kafka", 9092);
     private static final String END_JOBS = "trap 'kill $(jobs -pr) 2>/dev/null || true' EXIT\n";
-    private static final int NODES = 3;
+
     /** As for the live tests: on a machine that is busy with other things everything takes longer. */
     private static final int PATIENCE = Integer.getInteger("live.patience", 1);
 
@@ -39,7 +39,7 @@ final class GuideCluster implements AutoCloseable {
     private final Process dev;
     private final Map<String, String> ports = new TreeMap<>();
 
-    GuideCluster(Path directory) throws IOException {
+    GuideCluster(Path directory, int nodes, String options) throws IOException {
         this.directory = directory;
         Files.createDirectories(directory.resolve("bin"));
         Path launcher = ShippedLauncher.in(directory);
@@ -48,11 +48,11 @@ final class GuideCluster implements AutoCloseable {
                 Files.createDirectories(directory.resolve("cli/target")).resolve("quorate"),
                 launcher.getParent().getParent());
         Files.copy(Pages.ROOT.resolve("README.md"), directory.resolve("README.md"));
-        dev = builder("bin/quorate dev --port 0 --jvm=-XX:TieredStopAtLevel=1 --set raft.tick_ms="
-                        + PATIENCE * TICK_MILLIS)
+        dev = builder("bin/quorate dev " + options + " --nodes " + nodes
+                        + " --port 0 --jvm=-XX:TieredStopAtLevel=1 --set raft.tick_ms=" + PATIENCE * TICK_MILLIS)
                 .start();
         awaitReady();
-        for (int node = 1; node <= NODES; node++) {
+        for (int node = 1; node <= nodes; node++) {
             Matcher port =
                     PORTS.matcher(Files.readString(directory.resolve("quorate-dev/data/node-" + node + ".yaml")));
             while (port.find()) {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -41,6 +42,7 @@ class GuidesTest {
     private static final Path README = Pages.ROOT.resolve("README.md");
     private static final Path TUTORIAL = Pages.ROOT.resolve("docs/guides/tutorial.md");
 
+    private static final Path TEAMS = Pages.ROOT.resolve("docs/guides/teams.md");
     /** The first line of a program that the reader saves under this name. */
     private static final Pattern FILE_NAME = Pattern.compile("// (\\S+\\.java)\n");
 
@@ -59,7 +61,7 @@ class GuidesTest {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = new GuideCluster(directory);
+        cluster = new GuideCluster(directory, 3, "");
     }
 
     @AfterAll
@@ -96,11 +98,30 @@ class GuidesTest {
                 output);
     }
 
+    @Test
+    @DisplayName("lead to a secured cluster with two teams, of which one reads the other's topic only after a grant")
+    void teams(@TempDir Path own) throws Exception {
+        String session = CodeBlock.of(TEAMS).stream()
+                .filter(GuidesTest::isCommands)
+                .map(CodeBlock::text)
+                .collect(Collectors.joining());
+        try (GuideCluster secured = new GuideCluster(own, 1, "--tls --no-archive")) {
+            String output = secured.run(session);
+
+            assertTrue(
+                    Pattern.compile("(?s)6 partitions.*PERMISSION_DENIED.*refused\n.*hello\n.*bank\\..*shop\\.")
+                            .matcher(output)
+                            .find(),
+                    output);
+        }
+    }
+
     @TestFactory
     @DisplayName("have commands and programs that do what the text says")
     Stream<DynamicContainer> guides() {
         // The README comes last, because it leaves a node dead.
-        Stream<Path> others = Pages.forUsers().stream().filter(page -> !page.equals(TUTORIAL) && !page.equals(README));
+        Stream<Path> others = Pages.forUsers().stream()
+                .filter(page -> !List.of(TUTORIAL, TEAMS, README).contains(page));
         return Stream.concat(others, Stream.of(README))
                 .filter(page -> page.getFileName().toString().matches(System.getProperty("guides.pages", ".*")))
                 .map(GuidesTest::blocksOf);
