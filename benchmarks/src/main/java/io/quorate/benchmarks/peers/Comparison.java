@@ -20,6 +20,8 @@ import java.util.stream.Stream;
  * starts it and describes the arguments.
  */
 public final class Comparison {
+    private static final String OF_CLIENT = "kafka-client.";
+
     private Comparison() {}
 
     public static void main(String[] arguments) throws IOException, InterruptedException, ExecutionException {
@@ -65,18 +67,27 @@ public final class Comparison {
     private static Contender contender(Path root, String name, int basePort) {
         Path kafka = root.resolve("benchmarks/kafka/target/dependency");
         List<String> parts = List.of(name.split(",", -1));
-        List<String> settings = parts.subList(1, parts.size());
+        List<String> settings = new ArrayList<>();
+        Map<String, String> ofClient = new LinkedHashMap<>();
+        for (String setting : parts.subList(1, parts.size())) {
+            if (setting.startsWith(OF_CLIENT)) {
+                String[] pair = setting.substring(OF_CLIENT.length()).split("=", 2);
+                ofClient.put(pair[0], pair[1]);
+            } else {
+                settings.add(setting);
+            }
+        }
         QuorateContender quorate = new QuorateContender(root.resolve("bin/quorate"), basePort, settings);
         return switch (parts.get(0)) {
-            case "kafka" -> new KafkaContender(kafka, false, basePort, settings);
-            case "kafka-flushed" -> new KafkaContender(kafka, true, basePort, settings);
+            case "kafka" -> new KafkaContender(kafka, false, basePort, settings, ofClient);
+            case "kafka-flushed" -> new KafkaContender(kafka, true, basePort, settings, ofClient);
             case "quorate" -> quorate;
-            case "quorate-kafka" -> new KafkaPortContender(quorate);
+            case "quorate-kafka" -> new KafkaPortContender(quorate, ofClient);
             case "quorate-tls" -> new SecuredContender(quorate);
             default -> {
                 QuorateContender other =
                         new QuorateContender(Path.of(parts.get(0)).toAbsolutePath(), basePort, settings);
-                yield Boolean.getBoolean("kafkaClient") ? new KafkaPortContender(other) : other;
+                yield Boolean.getBoolean("kafkaClient") ? new KafkaPortContender(other, ofClient) : other;
             }
         };
     }

@@ -5,8 +5,10 @@ import io.quorate.client.measure.Source;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -18,6 +20,12 @@ interface Contender {
     int NODES = Integer.getInteger("nodes", 3);
 
     int FIRST_BASE_PORT = 7800;
+
+    /** A node that has just started may get its leaderships back slowly. */
+    Duration PATIENCE = Duration.ofMinutes(3);
+
+    /** Between two questions for the leaders. More of them would disturb the records that are measured meanwhile. */
+    Duration LEADER_POLL = Duration.ofMillis(250);
 
     /** Appends records with the log's own client, which batches and retries as it likes. */
     interface Writer {
@@ -38,6 +46,15 @@ interface Contender {
          */
         Source reader(boolean follows, boolean discards);
 
+        /** Opens the only member of a new group, with connections of its own. It gets the records that are written from now on. */
+        Source member(Consumer<byte[]> onRecord);
+
+        /** Waits until all nodes are up, and each partition has its preferred leader. */
+        void awaitPreferredLeaders() throws ExecutionException, InterruptedException;
+
+        /** The sum over all partitions of the number that grows with each election. Kafka calls it the leader epoch. */
+        long generations() throws ExecutionException, InterruptedException;
+
         void deleteTopic() throws ExecutionException, InterruptedException;
 
         @Override
@@ -52,6 +69,26 @@ interface Contender {
 
     /** The nodes listen on the 13 ports above this one. */
     int basePort();
+
+    /** Whether a setting belongs into the environment of the nodes, as {@code JAVA_HOME=...} does. */
+    static boolean isVariable(String setting) {
+        return Character.isUpperCase(setting.charAt(0));
+    }
+
+    interface Condition {
+        boolean holds() throws ExecutionException, InterruptedException;
+    }
+
+    static void await(String what, Duration pause, Condition condition)
+            throws ExecutionException, InterruptedException {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (!condition.holds()) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new IllegalStateException("waited for " + what + " for " + PATIENCE);
+            }
+            TimeUnit.NANOSECONDS.sleep(pause.toNanos());
+        }
+    }
 
     static byte[] key(long number) {
         return ByteBuffer.allocate(Long.BYTES).putLong(number).array();

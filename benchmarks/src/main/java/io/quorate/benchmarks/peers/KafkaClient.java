@@ -7,17 +7,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
@@ -39,7 +44,9 @@ final class KafkaClient implements Contender.Client {
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-    private final List<String> bootstrap;
+    /** The addresses, and the settings from the command line. They hold for all producers and readers. */
+    private final Map<String, Object> common;
+
     private final String topic;
     private final int partitions;
     private final Admin admin;
@@ -62,9 +69,15 @@ final class KafkaClient implements Contender.Client {
     private int transactionalIds;
 
     /** Waits for the nodes, and creates the topic. */
-    KafkaClient(List<String> bootstrap, String topic, int partitions, Map<String, String> topicSettings)
+    KafkaClient(
+            List<String> bootstrap,
+            String topic,
+            int partitions,
+            Map<String, String> topicSettings,
+            Map<String, String> settings)
             throws ExecutionException, InterruptedException {
-        this.bootstrap = bootstrap;
+        this.common = new TreeMap<>(settings);
+        common.put("bootstrap.servers", bootstrap);
         this.topic = topic;
         this.partitions = partitions;
         this.admin = Admin.create(Map.of("bootstrap.servers", bootstrap, "reconnect.backoff.max.ms", 100));
@@ -73,9 +86,7 @@ final class KafkaClient implements Contender.Client {
                 .all()
                 .get();
         // Kafka's default batches are small and wait for more records, which would put it at a disadvantage here.
-        this.tuned = Map.of(
-                "bootstrap.servers",
-                bootstrap,
+        this.tuned = new TreeMap<>(Map.of(
                 "acks",
                 "all",
                 "linger.ms",
@@ -83,7 +94,8 @@ final class KafkaClient implements Contender.Client {
                 "batch.size",
                 Math.min(256 << 10, BATCH_BYTES_OF_ALL_PARTITIONS / partitions),
                 "reconnect.backoff.max.ms",
-                100);
+                100));
+        tuned.putAll(common);
         this.producer = producer(tuned);
         this.appending = producer;
         // A partition that is still being created may refuse a first batch and take the second. The first is then
@@ -147,7 +159,7 @@ final class KafkaClient implements Contender.Client {
 
     /** Reads a topic with transactions from its start, again and again. Its last record must be in no transaction. */
     double recordsReadPerSecond(IsolationLevel isolation, Duration length) {
-        try (KafkaSource source = new KafkaSource(bootstrap, topic, partitions, false, false, true, isolation)) {
+        try (KafkaSource source = new KafkaSource(common, topic, partitions, false, false, true, isolation)) {
             source.poll();
             long start = System.nanoTime();
             long records = 0;
@@ -195,13 +207,11 @@ final class KafkaClient implements Contender.Client {
     /** Lets the cleaner work until the leader has removed the {@link #mark}. Both cleaners go from old to new. */
     void sweep(Meanwhile meanwhile) throws ExecutionException, InterruptedException {
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
-                Map.of("bootstrap.servers", bootstrap, "max.partition.fetch.bytes", 1),
-                new ByteArrayDeserializer(),
-                new ByteArrayDeserializer())) {
+                with("max.partition.fetch.bytes", 1), new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             TopicPartition partition = new TopicPartition(topic, 0);
             consumer.assign(List.of(partition));
             set("min.compaction.lag.ms", 0);
-            await("a sweep", Duration.ZERO, () -> {
+            Contender.await("a sweep", Duration.ZERO, () -> {
                 meanwhile.run();
                 consumer.seek(partition, mark);
                 return consumer.poll(PATIENCE).iterator().next().offset() > mark;
@@ -212,7 +222,7 @@ final class KafkaClient implements Contender.Client {
     /** Waits until a read from the start gets fewer records than this. */
     void awaitFewerThan(long records) throws ExecutionException, InterruptedException {
         try (KafkaSource source =
-                new KafkaSource(bootstrap, topic, partitions, false, true, true, IsolationLevel.READ_UNCOMMITTED)) {
+                new KafkaSource(common, topic, partitions, false, true, true, IsolationLevel.READ_UNCOMMITTED)) {
             await("compaction", () -> source.countPass() < records);
         }
     }
@@ -220,7 +230,45 @@ final class KafkaClient implements Contender.Client {
     @Override
     public Source reader(boolean follows, boolean discards) {
         return new KafkaSource(
-                bootstrap, topic, partitions, follows, discards, liveKeys > 0, IsolationLevel.READ_UNCOMMITTED);
+                common, topic, partitions, follows, discards, liveKeys > 0, IsolationLevel.READ_UNCOMMITTED);
+    }
+
+    @Override
+    public Source member(Consumer<byte[]> onRecord) {
+        KafkaConsumer<byte[], byte[]> member = new KafkaConsumer<>(
+                with("group.id", topic + "-" + UUID.randomUUID()),
+                new ByteArrayDeserializer(),
+                new ByteArrayDeserializer());
+        member.subscribe(List.of(topic));
+        long start = System.nanoTime();
+        while (member.assignment().size() < partitions) {
+            if (System.nanoTime() - start > PATIENCE.toNanos()) {
+                member.close();
+                throw new IllegalStateException("the member got no partitions within " + PATIENCE);
+            }
+            member.poll(Duration.ofMillis(50));
+        }
+        // The member must know the ends before the first record is written, or it would skip that one.
+        member.assignment().forEach(member::position);
+        return new Source() {
+            @Override
+            public long poll() {
+                ConsumerRecords<byte[], byte[]> records = member.poll(Duration.ofSeconds(1));
+                records.forEach(record -> onRecord.accept(record.value()));
+                return records.count();
+            }
+
+            @Override
+            public void close() {
+                member.close();
+            }
+        };
+    }
+
+    private Map<String, Object> with(String name, Object value) {
+        Map<String, Object> settings = new TreeMap<>(common);
+        settings.put(name, value);
+        return settings;
     }
 
     /**
@@ -228,7 +276,7 @@ final class KafkaClient implements Contender.Client {
      * longest wait for an acknowledgement.
      */
     double failoverMillis(Trial cluster, Duration length) throws ExecutionException, InterruptedException {
-        try (KafkaProducer<byte[], byte[]> plain = producer(Map.of("bootstrap.servers", bootstrap))) {
+        try (KafkaProducer<byte[], byte[]> plain = producer(common)) {
             Load load = new Load((record, done) -> plain.send(
                     new ProducerRecord<>(topic, 0, null, record), (result, failure) -> done.accept(failure)));
             load.latenciesMillis(length);
@@ -239,8 +287,7 @@ final class KafkaClient implements Contender.Client {
     /** As {@link #failoverMillis}, for commits and their coordinator. The leader of the partition stays up. */
     double coordinatorFailoverMillis(Trial cluster, Duration length) throws ExecutionException, InterruptedException {
         for (int tries = 0; tries < MAX_TRANSACTIONAL_IDS; tries++) {
-            try (Committers plain =
-                    new Committers(List.of(transactionalProducer(Map.of("bootstrap.servers", bootstrap))), topic, 1)) {
+            try (Committers plain = new Committers(List.of(transactionalProducer(common)), topic, 1)) {
                 if (coordinator() != leader()) {
                     Load load = new Load(plain);
                     load.latenciesMillis(length);
@@ -277,34 +324,51 @@ final class KafkaClient implements Contender.Client {
         return firstPartition().leader().id();
     }
 
+    /** By itself, Kafka hands leaderships back only every five minutes. So this asks for it, as an operator does. */
+    @Override
+    public void awaitPreferredLeaders() throws ExecutionException, InterruptedException {
+        Contender.await("the preferred leaders", Contender.LEADER_POLL, () -> {
+            List<TopicPartitionInfo> all = describePartitions();
+            if (all.stream().anyMatch(partition -> partition.isr().size() < Contender.NODES)) {
+                return false;
+            }
+            boolean preferred = all.stream()
+                    .allMatch(partition -> partition.replicas().get(0).equals(partition.leader()));
+            if (!preferred) {
+                admin.electLeaders(ElectionType.PREFERRED, null);
+            }
+            return preferred;
+        });
+    }
+
+    @Override
+    public long generations() throws ExecutionException, InterruptedException {
+        Map<TopicPartition, OffsetSpec> ends = IntStream.range(0, partitions)
+                .boxed()
+                .collect(Collectors.toMap(
+                        partition -> new TopicPartition(topic, partition), partition -> OffsetSpec.latest()));
+        return admin.listOffsets(ends).all().get().values().stream()
+                .mapToLong(end -> end.leaderEpoch().orElseThrow(() -> new IllegalStateException("no leader epoch")))
+                .sum();
+    }
+
     private TopicPartitionInfo firstPartition() throws ExecutionException, InterruptedException {
+        return describePartitions().get(0);
+    }
+
+    private List<TopicPartitionInfo> describePartitions() throws ExecutionException, InterruptedException {
         return admin.describeTopics(List.of(topic))
                 .allTopicNames()
                 .get()
                 .values()
                 .iterator()
                 .next()
-                .partitions()
-                .get(0);
+                .partitions();
     }
 
-    private interface Condition {
-        boolean holds() throws ExecutionException, InterruptedException;
-    }
-
-    private static void await(String what, Condition condition) throws ExecutionException, InterruptedException {
-        await(what, Duration.ofMillis(50), condition);
-    }
-
-    private static void await(String what, Duration pause, Condition condition)
+    private static void await(String what, Contender.Condition condition)
             throws ExecutionException, InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!condition.holds()) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new IllegalStateException("waited for " + what + " for " + PATIENCE);
-            }
-            TimeUnit.NANOSECONDS.sleep(pause.toNanos());
-        }
+        Contender.await(what, Duration.ofMillis(50), condition);
     }
 
     @Override

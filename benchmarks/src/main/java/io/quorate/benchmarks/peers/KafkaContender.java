@@ -17,8 +17,10 @@ import java.util.stream.Collectors;
  * @param libraries the directory with the jars of the broker
  * @param flushes   whether a replica flushes each batch before it acknowledges it. By default Kafka does not.
  * @param more      further settings, as {@code key=value}
+ * @param ofClient  further settings of its producers and consumers
  */
-record KafkaContender(Path libraries, boolean flushes, int basePort, List<String> more) implements Contender {
+record KafkaContender(Path libraries, boolean flushes, int basePort, List<String> more, Map<String, String> ofClient)
+        implements Contender {
     private static final String CLUSTER_ID = "Y29tcGFyaXNvbi1rYWZrYQ";
 
     @Override
@@ -34,12 +36,16 @@ record KafkaContender(Path libraries, boolean flushes, int basePort, List<String
                                 "min.insync.replicas=" + Math.min(2, NODES),
                                 "transaction.state.log.replication.factor=" + NODES,
                                 "transaction.state.log.min.isr=" + Math.min(2, NODES),
+                                "offsets.topic.replication.factor=" + NODES,
+                                "group.initial.rebalance.delay.ms=0",
                                 "log.segment.delete.delay.ms=1000",
                                 "log.initial.task.delay.ms=1000",
                                 // As often as Quorate looks for work by default.
                                 "log.cleaner.backoff.ms=5000",
                                 "log.dirs=data",
-                                String.join("\n", more)))
+                                more.stream()
+                                        .filter(setting -> !Contender.isVariable(setting))
+                                        .collect(Collectors.joining("\n"))))
                 .toString();
         Process format = new ProcessBuilder(java("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", settings))
                 .directory(directory.toFile())
@@ -54,8 +60,13 @@ record KafkaContender(Path libraries, boolean flushes, int basePort, List<String
 
     /** Heap and collector are those of Kafka's start script. */
     private List<String> java(String... arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> command = new ArrayList<>(List.of("env", "JAVA_HOME=" + System.getProperty("java.home")));
+        more.stream().filter(Contender::isVariable).forEach(command::add);
+        command.addAll(List.of(
+                "sh",
+                "-c",
+                "exec \"$JAVA_HOME/bin/java\" \"$@\"",
+                "java",
                 "-Xms1g",
                 "-Xmx1g",
                 "-XX:+UseG1GC",
@@ -69,6 +80,7 @@ record KafkaContender(Path libraries, boolean flushes, int basePort, List<String
 
     @Override
     public Client connect(String topic, int partitions) throws ExecutionException, InterruptedException {
-        return new KafkaClient(bootstrap(), topic, partitions, flushes ? Map.of("flush.messages", "1") : Map.of());
+        return new KafkaClient(
+                bootstrap(), topic, partitions, flushes ? Map.of("flush.messages", "1") : Map.of(), ofClient);
     }
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 
 /** Quorate's nodes with their Kafka port open, under Kafka's Java client. */
-record KafkaPortContender(QuorateContender nodes) implements Contender {
+record KafkaPortContender(QuorateContender nodes, Map<String, String> ofClient) implements Contender {
     @Override
     public List<String> prepare(int node, Path directory) {
         List<String> command = new ArrayList<>(nodes.prepare(node, directory));
@@ -21,7 +21,7 @@ record KafkaPortContender(QuorateContender nodes) implements Contender {
     public Client connect(String topic, int partitions) throws ExecutionException, InterruptedException {
         List<String> bootstrap =
                 IntStream.rangeClosed(1, NODES).mapToObj(this::kafkaAddress).toList();
-        return new KafkaClient(bootstrap, topic, partitions, Map.of());
+        return new KafkaClient(bootstrap, topic, partitions, Map.of(), ofClient);
     }
 
     private String kafkaAddress(int node) {

@@ -5,6 +5,7 @@ import io.quorate.client.measure.Source;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -32,7 +33,7 @@ final class KafkaSource implements Source {
     private long passes;
 
     KafkaSource(
-            List<String> bootstrap,
+            Map<String, Object> common,
             String topic,
             int partitions,
             boolean follows,
@@ -40,9 +41,7 @@ final class KafkaSource implements Source {
             boolean hasHoles,
             IsolationLevel isolation) {
         Class<?> deserializer = discards ? ByteBufferDeserializer.class : ByteArrayDeserializer.class;
-        this.consumer = new KafkaConsumer<>(Map.of(
-                "bootstrap.servers",
-                bootstrap,
+        Map<String, Object> settings = new TreeMap<>(Map.of(
                 "key.deserializer",
                 deserializer,
                 "value.deserializer",
@@ -54,6 +53,8 @@ final class KafkaSource implements Source {
                 // With the default, the fetch at the end of a pass would hold up the next pass for half a second.
                 "fetch.max.wait.ms",
                 follows ? 500 : 5));
+        settings.putAll(common);
+        this.consumer = new KafkaConsumer<>(settings);
         List<TopicPartition> all = IntStream.range(0, partitions)
                 .mapToObj(partition -> new TopicPartition(topic, partition))
                 .toList();

@@ -2,13 +2,16 @@
 package io.quorate.benchmarks.peers;
 
 import io.quorate.client.measure.Readers;
+import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntPredicate;
+import java.util.function.LongConsumer;
+import java.util.stream.DoubleStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -102,23 +105,97 @@ final class Load {
      * writer gains nothing. Returns the latencies in ascending order.
      */
     double[] latenciesMillis(int perSecond, Duration length) throws InterruptedException {
-        double[] latencies = new double[(int) Math.max(1, perSecond * length.toMillis() / 1_000)];
+        return latenciesMillis(perSecond, sent -> sent < perSecond * length.toMillis() / 1_000);
+    }
+
+    /** As {@link #latenciesMillis(int, Duration)}, while the condition holds for the number of records so far. */
+    double[] latenciesMillis(int perSecond, IntPredicate goesOn) throws InterruptedException {
+        Waits waits = new Waits();
         Semaphore answered = new Semaphore(0);
+        await(
+                answered,
+                pace(
+                        perSecond,
+                        goesOn,
+                        due -> append(() -> {
+                            waits.end(due);
+                            answered.release();
+                        })));
+        return waits.take();
+    }
+
+    /**
+     * As {@link #latenciesMillis(int, Duration)}, until a reader has each record.
+     *
+     * @param arrivals the reader gives it each record, by {@link Waits#endStamped}
+     */
+    double[] deliveryMillis(int perSecond, Duration length, Readers reader, Waits arrivals)
+            throws InterruptedException {
+        Semaphore answered = new Semaphore(0);
+        long before = reader.delivered();
+        int records = pace(
+                perSecond,
+                sent -> sent < perSecond * length.toMillis() / 1_000,
+                due -> append(ByteBuffer.wrap(nextRecord().clone()).putLong(due).array(), answered::release));
+        await(answered, records);
+        reader.awaitEach(before + records);
+        double[] waits = arrivals.take();
+        if (waits.length != records) {
+            throw new IllegalStateException("the reader got " + waits.length + " records of " + records);
+        }
+        return waits;
+    }
+
+    /** Sends at least one record, each with the {@code nanoTime} at which it is due. Returns their number. */
+    private static int pace(int perSecond, IntPredicate goesOn, LongConsumer send) {
         long start = System.nanoTime();
-        for (int i = 0; i < latencies.length; i++) {
-            int record = i;
-            long due = start + TimeUnit.SECONDS.toNanos(i) / perSecond;
+        int sent = 0;
+        do {
+            long due = start + TimeUnit.SECONDS.toNanos(sent++) / perSecond;
             while (due - System.nanoTime() > 0) {
                 LockSupport.parkNanos(due - System.nanoTime());
             }
+            send.accept(due);
+        } while (goesOn.test(sent));
+        return sent;
+    }
+
+    /** Keeps this many records unacknowledged. Returns the latencies in ascending order. */
+    double[] windowLatenciesMillis(int inFlight, Duration length) throws InterruptedException {
+        Waits waits = new Waits();
+        Semaphore window = new Semaphore(inFlight);
+        long start = System.nanoTime();
+        do {
+            await(window, 1);
+            long sent = System.nanoTime();
             append(() -> {
-                latencies[record] = (System.nanoTime() - due) / 1e6;
-                answered.release();
+                waits.end(sent);
+                window.release();
             });
+        } while (System.nanoTime() - start < length.toNanos());
+        await(window, inFlight);
+        return waits.take();
+    }
+
+    /** Collects waits that end on any thread. */
+    static final class Waits {
+        private DoubleStream.Builder millis = DoubleStream.builder();
+
+        synchronized void end(long startNanos) {
+            millis.add((System.nanoTime() - startNanos) / 1e6);
         }
-        await(answered, latencies.length);
-        Arrays.sort(latencies);
-        return latencies;
+
+        /** For a record of {@link #deliveryMillis}, which begins with the time at which it was due. */
+        void endStamped(byte[] record) {
+            end(ByteBuffer.wrap(record).getLong());
+        }
+
+        /** Returns the waits since the last call, in ascending order. */
+        synchronized double[] take() {
+            double[] ascending = millis.build().sorted().toArray();
+            millis = DoubleStream.builder();
+            return ascending;
+        }
     }
 
     /** Counts the records of all measurements so far. */
@@ -126,10 +203,18 @@ final class Load {
         return appended;
     }
 
-    private void append(Runnable onAnswer) {
-        appended++;
+    private byte[] nextRecord() {
         byte[] record = cycle.get(next);
         next = (next + 1) % cycle.size();
+        return record;
+    }
+
+    private void append(Runnable onAnswer) {
+        append(nextRecord(), onAnswer);
+    }
+
+    private void append(byte[] record, Runnable onAnswer) {
+        appended++;
         writer.append(record, failed -> {
             if (failed != null) {
                 failure = failed;

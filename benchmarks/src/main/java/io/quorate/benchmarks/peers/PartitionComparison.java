@@ -25,7 +25,11 @@ import org.apache.kafka.common.KafkaException;
  *
  * <p>Each workload has a topic of its own, which is deleted afterwards. So no log pays for the partitions of another
  * workload. Clusters that wait are idle, not stopped: a stopped one would wake up with expired sessions and unfinished
- * writes.
+ * writes. Instead, their readers end with each turn, and the next turn waits until they are quiet. The page cache is written
+ * out first, or one log's unflushed records would delay the flushes of the next.
+ *
+ * <p>The rows of a workload are printed when it ends, and each turn's figures go to the standard error at once. After a failure,
+ * the next workload gets new clusters.
  *
  * <p>The processor time of the nodes is per record written, or per record delivered if the load only reads. The inverse of
  * their busiest thread's time projects the most records per second on any number of cores. The disk's own longest flush is
@@ -49,68 +53,120 @@ public final class PartitionComparison {
 
     private final Map<String, Contender> contenders;
     private final Duration turn;
-    private final List<Trial> clusters;
+    private final Path directory;
+    private final List<Trial> clusters = new ArrayList<>();
     private int topics;
 
-    private PartitionComparison(Map<String, Contender> contenders, List<Trial> clusters, Duration turn) {
-        this.clusters = clusters;
+    private PartitionComparison(Map<String, Contender> contenders, Path directory, Duration turn) {
         this.contenders = contenders;
+        this.directory = directory;
         this.turn = turn;
     }
 
     /** The arguments are the source tree, the directory, the rounds, the ms of a turn, the workloads, and the logs. */
-    public static void main(String[] arguments) throws IOException, InterruptedException, ExecutionException {
+    public static void main(String[] arguments) throws IOException, InterruptedException {
         int rounds = Integer.parseInt(arguments[2]);
         List<Workload> workloads =
                 Stream.of(arguments[4].split(",")).map(Workload::parse).toList();
         Map<String, Contender> contenders = Comparison.contenders(
                 Path.of(arguments[0]), Stream.of(arguments).skip(5).toList());
         Comparison.killNodesOnExit();
-        List<Trial> clusters = new ArrayList<>();
+        PartitionComparison comparison = new PartitionComparison(
+                contenders, Path.of(arguments[1]), Duration.ofMillis(Long.parseLong(arguments[3])));
         try {
-            for (Contender contender : contenders.values()) {
-                Trial cluster = new Trial(Path.of(arguments[1]));
-                clusters.add(cluster);
-                cluster.start(contender);
-            }
-            new PartitionComparison(contenders, clusters, Duration.ofMillis(Long.parseLong(arguments[3])))
-                    .run(workloads, rounds);
+            comparison.run(workloads, rounds);
         } finally {
-            for (Trial cluster : clusters) {
-                cluster.close();
-            }
+            comparison.closeClusters();
         }
     }
 
-    private void run(List<Workload> workloads, int rounds) throws InterruptedException, ExecutionException {
-        for (String warmUp : WARM_UPS) {
-            measure(Workload.parse(warmUp), 0);
-        }
+    private void run(List<Workload> workloads, int rounds) throws IOException, InterruptedException {
         String ratio = contenders.size() > 1 ? " | first to last, round by round" : "";
         System.out.println("| partitions | load | figure | " + String.join(" | ", contenders.keySet()) + ratio + " |");
         System.out.println("|---".repeat(3 + contenders.size() + (ratio.isEmpty() ? 0 : 1)) + "|");
         for (Workload workload : workloads) {
-            rows(workload, measure(workload, rounds)).forEach(System.out::println);
+            List<Results> all;
+            if (workload.pace() == Workload.Pace.COLD) {
+                closeClusters();
+                all = measureCold(workload, rounds);
+            } else {
+                startClusters();
+                all = measure(workload, rounds);
+            }
+            rows(workload, all.stream().map(results -> results.rounds).toList()).forEach(System.out::println);
+            if (all.stream().anyMatch(results -> results.failed)) {
+                closeClusters();
+            }
         }
     }
 
-    /** Returns the figures of each round, for each log. A log that has failed a record has none. */
-    private List<List<Map<String, Double>>> measure(Workload workload, int rounds)
-            throws InterruptedException, ExecutionException {
+    private void startClusters() throws IOException, InterruptedException {
+        if (clusters.isEmpty()) {
+            for (Contender contender : contenders.values()) {
+                Trial cluster = new Trial(directory);
+                clusters.add(cluster);
+                cluster.start(contender);
+            }
+            for (String warmUp : WARM_UPS) {
+                if (measure(Workload.parse(warmUp), 0).stream().anyMatch(results -> results.failed)) {
+                    throw new IllegalStateException("a log has failed to warm up, so its figures would mislead");
+                }
+            }
+        }
+    }
+
+    private void closeClusters() throws IOException {
+        while (!clusters.isEmpty()) {
+            clusters.remove(0).close();
+        }
+    }
+
+    private List<Results> emptyResults(Workload workload) {
+        return contenders.keySet().stream()
+                .map(name -> new Results(workload.cells() + " | " + name))
+                .toList();
+    }
+
+    /** Only one cluster runs at a time. A short round comes first and does not count, so that all meet a warm client. */
+    private List<Results> measureCold(Workload workload, int rounds) throws InterruptedException {
+        List<Results> all = emptyResults(workload);
+        List<Contender> logs = List.copyOf(contenders.values());
+        for (int round = 0; round <= rounds; round++) {
+            boolean counts = round > 0;
+            for (int place = 0; place < all.size(); place++) {
+                int log = (round + place) % all.size();
+                awaitQuiet();
+                all.get(log).attempt(() -> {
+                    Map<String, Double> figures = Pressure.cold(
+                            logs.get(log), directory, workload.partitions(), counts ? turn : turn.dividedBy(2));
+                    if (counts) {
+                        all.get(log).add(figures, "");
+                    }
+                });
+            }
+        }
+        return all;
+    }
+
+    private List<Results> measure(Workload workload, int rounds) throws InterruptedException {
         String topic = "comparison-" + ++topics;
+        List<Results> results = emptyResults(workload);
+        List<Contender> logs = List.copyOf(contenders.values());
         List<Series> all = new ArrayList<>();
-        for (Map.Entry<String, Contender> contender : contenders.entrySet()) {
-            Series series = new Series(
-                    contender.getKey(),
-                    clusters.get(all.size()),
-                    workload,
-                    contender.getValue().connect(topic, workload.partitions()));
-            all.add(series);
-            // The first records wait for the leaders of the new topic, which must not use up the warm-up.
-            series.warmUp(turn.dividedBy(4));
+        for (int place = 0; place < logs.size(); place++) {
+            int log = place;
+            results.get(log).attempt(() -> {
+                Series series = new Series(results.get(log), logs.get(log), clusters.get(log), workload, topic);
+                all.add(series);
+                // The first records wait for the leaders of the new topic, which must not use up the warm-up.
+                if (!workload.presses()) {
+                    series.warmUp(turn.dividedBy(4));
+                }
+            });
         }
         // In turns, or the first log would warm up with a cold client, and be slower in all rounds.
-        for (int place = 0; place < (workload.sweeps() ? 1 : WARM_UP_TURNS) * all.size(); place++) {
+        int warmUps = workload.sweeps() || workload.presses() ? 1 : WARM_UP_TURNS;
+        for (int place = 0; place < warmUps * all.size(); place++) {
             all.get((place / all.size() + place) % all.size()).warmUp(turn);
         }
         for (int round = 0; round < rounds; round++) {
@@ -121,14 +177,14 @@ public final class PartitionComparison {
             }
         }
         for (Series series : all) {
-            series.client.deleteTopic();
-            series.client.close();
+            series.close();
         }
-        return all.stream().map(series -> series.rounds).toList();
+        return results;
     }
 
     /** Gives the last log a moment to finish its work in the background. */
-    private static void awaitQuiet() throws InterruptedException {
+    private void awaitQuiet() throws InterruptedException {
+        Trial.execute(List.of("sync", "-f", directory.toAbsolutePath().toString()));
         for (int check = 0; check < MAX_QUIET_CHECKS; check++) {
             double before = CodecTrial.cpuSeconds(ProcessHandle.current().children());
             TimeUnit.MILLISECONDS.sleep(QUIET_CHECK_MILLIS);
@@ -140,27 +196,31 @@ public final class PartitionComparison {
     }
 
     static List<String> rows(Workload workload, List<List<Map<String, Double>>> logs) {
-        String format =
-                switch (workload.pace()) {
-                    case STEADY, SINGLE -> "%,.2f";
-                    case FULL, FANOUT, READ, FAILOVER, SWEEP, CONTEND, COMMIT, INTERVAL, ABORTED, COORDINATOR ->
-                        "%,.0f";
-                };
+        if (logs.stream().allMatch(List::isEmpty)) {
+            return List.of("| " + workload.cells() + " | | "
+                    + "failed | ".repeat(logs.size()).strip());
+        }
         return logs.stream()
                 .flatMap(List::stream)
                 .flatMap(round -> round.keySet().stream())
                 .distinct()
                 .sorted()
                 .map(figure -> logs.stream()
-                        .map(rounds -> rounds.isEmpty()
-                                ? "failed"
-                                : Comparison.cell(
-                                        rounds,
-                                        round -> round.getOrDefault(figure, Double.NaN),
-                                        figure.startsWith("CPU") ? "%,.2f" : format))
+                        .map(rounds -> rounds.isEmpty() ? "failed" : cell(workload, rounds, figure))
                         .collect(Collectors.joining(
                                 " | ", "| " + workload.cells() + " | " + figure + " | ", ratio(logs, figure) + " |")))
                 .toList();
+    }
+
+    /** A round without the figure counts as the highest. So a rate that a log seldom reaches has no median. */
+    private static String cell(Workload workload, List<Map<String, Double>> rounds, String figure) {
+        boolean whole = workload.presses()
+                ? figure.matches(".*records/s.*|new leaders|capped.*")
+                : workload.pace() != Workload.Pace.STEADY
+                        && workload.pace() != Workload.Pace.SINGLE
+                        && !figure.startsWith("CPU");
+        return Comparison.cell(rounds, round -> round.getOrDefault(figure, Double.NaN), whole ? "%,.0f" : "%,.2f")
+                .replace("NaN", "none");
     }
 
     /** The last cell of a row. A ratio within one round is free of the machine's slow changes. */
@@ -193,35 +253,83 @@ public final class PartitionComparison {
         void take(Readers readers) throws InterruptedException, ExecutionException;
     }
 
+    private interface Step {
+        void take() throws IOException, InterruptedException, ExecutionException;
+    }
+
+    /** The figures of each round, for one log under one workload. A log that has failed a record has none. */
+    private static final class Results {
+        private final String title;
+        private final List<Map<String, Double>> rounds = new ArrayList<>();
+        private boolean failed;
+
+        private Results(String title) {
+            this.title = title;
+        }
+
+        private void add(Map<String, Double> figures, String remark) {
+            rounds.add(figures);
+            System.err.println(title + ": " + figures + remark);
+        }
+
+        private void attempt(Step step) throws InterruptedException {
+            try {
+                if (!failed) {
+                    step.take();
+                }
+            } catch (IllegalStateException
+                    | QuorateException
+                    | KafkaException
+                    | ExecutionException
+                    | IOException failure) {
+                fail(failure);
+                rounds.clear();
+            }
+        }
+
+        private void fail(Exception failure) {
+            System.err.println(title + ": " + failure + ", caused by " + failure.getCause());
+            failed = true;
+        }
+    }
+
     /** The turns of one log under one workload. */
     private final class Series {
-        private final String name;
+        private final Results results;
         private final Trial cluster;
         private final Workload workload;
         private final Contender.Client client;
         private final Load load;
-        private final List<Map<String, Double>> rounds = new ArrayList<>();
-        private boolean failed;
+        private final Pressure pressure;
 
-        private Series(String name, Trial cluster, Workload workload, Contender.Client client) {
-            this.name = name;
+        private Series(Results results, Contender contender, Trial cluster, Workload workload, String topic)
+                throws InterruptedException, ExecutionException {
+            this.results = results;
             this.cluster = cluster;
             this.workload = workload;
-            this.client = client;
+            this.client = contender.connect(topic, workload.partitions());
             this.load = new Load(workload.startWriter(client));
+            this.pressure = new Pressure(contender, cluster, topic, client, load);
         }
 
-        private void warmUp(Duration length) throws InterruptedException, ExecutionException {
+        private void warmUp(Duration length) throws InterruptedException {
             if (!workload.kills()) {
                 withReaders(readers -> run(readers, length));
             }
         }
 
-        private void takeTurn() throws InterruptedException, ExecutionException {
+        private void takeTurn() throws InterruptedException {
             withReaders(readers -> {
                 Map<String, Double> figures = new TreeMap<>();
                 String busiest = "";
-                if (workload.hasParts()) {
+                if (workload.presses()) {
+                    long start = System.nanoTime();
+                    double before = secondsOfOthers();
+                    figures.putAll(runWithProbe(readers));
+                    figures.put(
+                            "the waiting logs took, % of a core",
+                            (secondsOfOthers() - before) * 1e11 / (System.nanoTime() - start));
+                } else if (workload.hasParts()) {
                     figures.putAll(runWithProbe(readers));
                 } else if (workload.pace() == Workload.Pace.SWEEP) {
                     awaitQuiet();
@@ -241,9 +349,13 @@ public final class PartitionComparison {
                             ? ""
                             : ", busiest: " + used.threads().get(0).name();
                 }
-                rounds.add(figures);
-                System.err.println(workload.cells() + " | " + name + ": " + figures + busiest);
+                results.add(figures, busiest);
             });
+        }
+
+        private double secondsOfOthers() {
+            return CodecTrial.cpuSeconds(
+                    clusters.stream().filter(other -> !other.equals(cluster)).flatMap(Trial::processes));
         }
 
         private ProcessorTimes processorTimes() {
@@ -264,21 +376,25 @@ public final class PartitionComparison {
 
         private Map<String, Double> run(Readers readers, Duration length)
                 throws InterruptedException, ExecutionException {
-            return workload.run(load, readers, client, cluster, length);
+            return workload.run(load, readers, client, cluster, pressure, length);
         }
 
         /** The readers end with the turn, so that they take nothing from the turns of the other logs. */
-        private void withReaders(Turn work) throws InterruptedException, ExecutionException {
-            if (failed) {
-                return;
-            }
-            try (Readers readers = workload.startReaders(load, client)) {
-                work.take(readers);
-            } catch (IllegalStateException | QuorateException | KafkaException failure) {
-                System.err.println(
-                        workload.cells() + " | " + name + ": " + failure + ", caused by " + failure.getCause());
-                failed = true;
-                rounds.clear();
+        private void withReaders(Turn work) throws InterruptedException {
+            results.attempt(() -> {
+                try (Readers readers = workload.startReaders(load, client)) {
+                    work.take(readers);
+                }
+            });
+        }
+
+        /** The figures stay if this fails. */
+        private void close() throws InterruptedException {
+            try (client) {
+                pressure.close();
+                client.deleteTopic();
+            } catch (QuorateException | KafkaException | ExecutionException failure) {
+                results.fail(failure);
             }
         }
     }

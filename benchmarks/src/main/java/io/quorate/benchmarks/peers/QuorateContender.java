@@ -1,21 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.benchmarks.peers;
 
+import io.quorate.client.Admin;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.Compression;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.ConsumedRecord;
+import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.measure.Source;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,19 +38,22 @@ record QuorateContender(Path launcher, int basePort, List<String> settings) impl
 
     @Override
     public List<String> prepare(int node, Path directory) {
-        Stream<String> usual = Stream.of(
-                // The nodes share this machine, so none may size itself for a container's limit.
-                "env",
-                "QUORATE_MEMORY=" + System.getenv().getOrDefault("QUORATE_MEMORY", "1GiB"),
+        // The nodes share this machine, so none may size itself for a container's limit.
+        List<String> command = new ArrayList<>(
+                List.of("env", "QUORATE_MEMORY=" + System.getenv().getOrDefault("QUORATE_MEMORY", "1GiB")));
+        settings.stream().filter(Contender::isVariable).forEach(command::add);
+        command.addAll(List.of(
                 launcher.toString(),
                 "server",
                 "--set=cluster.id=comparison",
                 "--set=cluster.nodes=" + peers(),
                 "--set=node.id=" + node,
                 "--set=client.listen=" + clientAddress(node),
-                "--set=data.dir=" + directory.resolve("data"));
-        return Stream.concat(usual, settings.stream().map(setting -> "--set=" + setting))
-                .toList();
+                "--set=data.dir=" + directory.resolve("data")));
+        settings.stream()
+                .filter(setting -> !Contender.isVariable(setting))
+                .forEach(setting -> command.add("--set=" + setting));
+        return command;
     }
 
     @Override
@@ -53,7 +63,12 @@ record QuorateContender(Path launcher, int basePort, List<String> settings) impl
 
     static Client connect(ClientConfig config, String topic, int partitions) {
         QuorateClient client = QuorateClient.connect(config);
-        client.admin().createTopic(topic, partitions, NODES);
+        try {
+            client.admin().createTopic(topic, partitions, NODES);
+        } catch (RuntimeException failure) {
+            client.close();
+            throw failure;
+        }
         return new Connected(
                 config,
                 client,
@@ -86,6 +101,44 @@ record QuorateContender(Path launcher, int basePort, List<String> settings) impl
                             topic,
                             IntStream.range(0, partitions).boxed().collect(Collectors.toSet()),
                             follows);
+        }
+
+        @Override
+        public Source member(Consumer<byte[]> onRecord) {
+            QuorateClient own = QuorateClient.connect(config);
+            GroupConsumer member = own.consumer(
+                    topic + "-" + UUID.randomUUID(), topic, ConsumerConfig.DEFAULT.withStart(Position.latest()));
+            return new Source() {
+                @Override
+                public long poll() {
+                    List<ConsumedRecord> records = member.poll(Duration.ofSeconds(1));
+                    records.forEach(record -> onRecord.accept(record.value()));
+                    return records.size();
+                }
+
+                @Override
+                public void close() {
+                    own.close();
+                }
+            };
+        }
+
+        @Override
+        public void awaitPreferredLeaders() throws ExecutionException, InterruptedException {
+            Contender.await(
+                    "the preferred leaders",
+                    LEADER_POLL,
+                    () -> client.admin().describeTopic(topic).partitions().stream()
+                                    .allMatch(partition -> partition.leaderId()
+                                            == partition.replicas().get(0))
+                            && client.admin().describeCluster().nodes().stream().allMatch(Admin.NodeInfo::up));
+        }
+
+        @Override
+        public long generations() {
+            return client.admin().describeTopic(topic).partitions().stream()
+                    .mapToLong(Admin.PartitionInfo::generation)
+                    .sum();
         }
 
         @Override

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** One life of a contender's cluster: it starts on empty directories, takes load, and loses its leader. */
@@ -113,8 +114,15 @@ final class Trial implements AutoCloseable {
         nodes.get(node - 1).destroyForcibly();
     }
 
+    /** Sends SIGTERM. */
+    void stop(int node) {
+        nodes.get(node - 1).destroy();
+    }
+
     void restart(int node) throws InterruptedException {
-        nodes.get(node - 1).waitFor();
+        if (!nodes.get(node - 1).waitFor(1, TimeUnit.MINUTES)) {
+            throw new IllegalStateException("node " + node + " has not ended within a minute");
+        }
         try {
             nodes.set(node - 1, commands.get(node - 1).start());
         } catch (IOException failure) {
@@ -126,9 +134,20 @@ final class Trial implements AutoCloseable {
     void setPaused(boolean paused) throws InterruptedException {
         List<String> command = new ArrayList<>(List.of("kill", paused ? "-STOP" : "-CONT"));
         nodes.forEach(node -> command.add(Long.toString(node.pid())));
+        execute(command);
+    }
+
+    void setPaused(int node, boolean paused) throws InterruptedException {
+        execute(List.of(
+                "kill",
+                paused ? "-STOP" : "-CONT",
+                Long.toString(nodes.get(node - 1).pid())));
+    }
+
+    static void execute(List<String> command) throws InterruptedException {
         try {
             if (new ProcessBuilder(command).inheritIO().start().waitFor() != 0) {
-                throw new IllegalStateException("a node has ended");
+                throw new IllegalStateException(String.join(" ", command) + " has failed");
             }
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);

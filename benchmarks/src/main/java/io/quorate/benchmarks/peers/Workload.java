@@ -15,14 +15,15 @@ import org.apache.kafka.common.IsolationLevel;
  * A load of records of 1 KiB on a topic with this many partitions.
  *
  * @param producers the transactional producers of {@link Pace#COMMIT}
+ * @param busy      the busy processes of {@link Pace#BUSY}
  */
-record Workload(Pace pace, int partitions, int readers, int producers, boolean discards, boolean compacted) {
+record Workload(Pace pace, int partitions, int readers, int producers, int busy, boolean discards, boolean compacted) {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int IN_FLIGHT = 1_000;
     private static final int PER_SECOND = 2_000;
 
     /** More than a node keeps in its own memory, and less than the page cache holds. */
-    private static final int RECORDS_TO_READ = 200_000;
+    static final int RECORDS_TO_READ = 200_000;
 
     /** Of a compacted topic. Three of four records to read are replaced. */
     private static final int LIVE_KEYS = RECORDS_TO_READ / 4;
@@ -50,7 +51,14 @@ record Workload(Pace pace, int partitions, int readers, int producers, boolean d
         COMMIT("committing a record to each partition"),
         INTERVAL("1,000 in flight, a commit every 100 ms"),
         ABORTED("from the start, a tenth aborted"),
-        COORDINATOR("coordinator killed");
+        COORDINATOR("coordinator killed"),
+        FROZEN("leader frozen"),
+        FLOOD("20,000 in flight"),
+        BUSY("500 per second"),
+        COLD("3,000 per second, new cluster"),
+        RESTART("3,000 per second, rolling restart"),
+        GROUP("to a consumer in a group"),
+        BACKLOG("to a consumer in a group, beside a backlog");
 
         private final String words;
 
@@ -70,6 +78,7 @@ record Workload(Pace pace, int partitions, int readers, int producers, boolean d
                 Integer.parseInt(numbers[0]),
                 pace == Pace.FANOUT || pace == Pace.READ ? clients : 0,
                 pace == Pace.COMMIT ? clients : 0,
+                pace == Pace.BUSY ? clients : 0,
                 parts[0].endsWith("-discard"),
                 parts[0].endsWith("-compacted") || pace == Pace.SWEEP || pace == Pace.CONTEND);
     }
@@ -109,7 +118,8 @@ record Workload(Pace pace, int partitions, int readers, int producers, boolean d
     }
 
     /** Returns the figures by their names. */
-    Map<String, Double> run(Load load, Readers reading, Contender.Client client, Trial cluster, Duration length)
+    Map<String, Double> run(
+            Load load, Readers reading, Contender.Client client, Trial cluster, Pressure pressure, Duration length)
             throws InterruptedException, ExecutionException {
         return switch (pace) {
             case FULL -> Map.of("records/s", load.recordsPerSecond(IN_FLIGHT, length));
@@ -144,6 +154,12 @@ record Workload(Pace pace, int partitions, int readers, int producers, boolean d
                                 committed ? IsolationLevel.READ_COMMITTED : IsolationLevel.READ_UNCOMMITTED,
                                 length.dividedBy(4)));
             case COORDINATOR -> Map.of("pause, ms", kafkas(client).coordinatorFailoverMillis(cluster, length));
+            case FROZEN -> pressure.frozen(length);
+            case FLOOD -> pressure.flood(length);
+            case BUSY -> pressure.busy(busy, length);
+            case RESTART -> pressure.restart(length);
+            case GROUP, BACKLOG -> pressure.group(pace == Pace.BACKLOG, length);
+            case COLD -> throw new IllegalArgumentException("a running cluster is not cold");
         };
     }
 
@@ -192,14 +208,19 @@ record Workload(Pace pace, int partitions, int readers, int producers, boolean d
         return pace == Pace.SWEEP || pace == Pace.CONTEND;
     }
 
-    /** Whether a turn kills a node. */
+    /** Whether a turn kills, freezes or stops a node. */
     boolean kills() {
-        return pace == Pace.FAILOVER || pace == Pace.COORDINATOR;
+        return pace == Pace.FAILOVER || pace == Pace.COORDINATOR || pace == Pace.FROZEN || pace == Pace.RESTART;
+    }
+
+    /** Whether {@link Pressure} takes the turns. They are several times as long as the others. */
+    boolean presses() {
+        return pace.compareTo(Pace.FROZEN) >= 0;
     }
 
     /** Whether a turn has parts with different work, so that one processor time would say nothing. */
     boolean hasParts() {
-        return kills() || pace == Pace.CONTEND || pace == Pace.INTERVAL || pace == Pace.ABORTED;
+        return kills() || presses() || pace == Pace.CONTEND || pace == Pace.INTERVAL || pace == Pace.ABORTED;
     }
 
     /** Counts the records that this workload has written so far, or read if it writes none. */
@@ -215,8 +236,7 @@ record Workload(Pace pace, int partitions, int readers, int producers, boolean d
     }
 
     static Map<String, Double> percentiles(double[] ascending) {
-        return Map.of(
-                "p50, ms", ascending[ascending.length / 2], "p99, ms", ascending[(int) (ascending.length * 99L / 100)]);
+        return Map.of("p50, ms", Pressure.percentile(ascending, 500), "p99, ms", Pressure.percentile(ascending, 990));
     }
 
     /** The first two cells of its rows. */
@@ -226,6 +246,9 @@ record Workload(Pace pace, int partitions, int readers, int producers, boolean d
                 : readers + (discards ? " discarding" : "") + (readers == 1 ? " reader " : " readers ");
         if (producers > 0) {
             who = producers + (producers == 1 ? " producer " : " producers ");
+        }
+        if (busy > 0) {
+            who = busy + (busy == 1 ? " busy process, " : " busy processes, ");
         }
         return String.format(Locale.ROOT, "%,d | %s", partitions, who + pace.words + (compacted ? ", compacted" : ""));
     }

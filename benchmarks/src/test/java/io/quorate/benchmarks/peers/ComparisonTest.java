@@ -4,10 +4,12 @@ package io.quorate.benchmarks.peers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.benchmarks.peers.Trial.Figures;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -63,5 +65,45 @@ class ComparisonTest {
                         "| 1,000 | 2,000 per second | p99, ms | 198.00 (198.00 to 198.00) | failed | none |"),
                 PartitionComparison.rows(
                         Workload.parse("steady:1000"), List.of(List.of(Workload.percentiles(latencies)), List.of())));
+    }
+
+    @Test
+    @DisplayName("takes p99.9 and the longest wait from the end of the sorted waits")
+    void tail() {
+        double[] waits = IntStream.range(0, 5_000).asDoubleStream().toArray();
+
+        assertEquals(4_995, Pressure.percentile(waits, 999));
+        assertEquals(4_999, Pressure.percentile(waits, 1_000));
+    }
+
+    @Test
+    @DisplayName(
+            "counts a round that did not reach a rate as the slowest, so that most rounds must reach it for a median")
+    void saturated() {
+        List<Map<String, Double>> mostly = List.of(Map.of("p50", 1.0), Map.of(), Map.of("p50", 3.0));
+        List<Map<String, Double>> seldom = List.of(Map.of("p50", 2.0), Map.of(), Map.of());
+
+        assertEquals(
+                List.of(
+                        "| 10 | to a consumer in a group | p50 | 3.00 (1.00 to none) | none (2.00 to none) | 0.50 (0.50 to 0.50) |"),
+                PartitionComparison.rows(Workload.parse("group:10"), List.of(mostly, seldom)));
+    }
+
+    @Test
+    @DisplayName("counts a stall of the writer for every record that was due meanwhile")
+    void noCoordinatedOmission() throws InterruptedException {
+        Load load = new Load((record, done) -> done.accept(null));
+
+        double[] waits = load.latenciesMillis(1_000, sent -> {
+            long start = System.nanoTime();
+            while (sent == 1 && System.nanoTime() - start < 20_000_000) {
+                Thread.onSpinWait();
+            }
+            return sent < 11;
+        });
+
+        assertEquals(11, waits.length);
+        assertTrue(
+                waits[1] >= 10, () -> "ten records were due in the first half of the stall: " + Arrays.toString(waits));
     }
 }
