@@ -208,6 +208,20 @@ tests:
         eval_time: 66m
         exp_samples: [{ labels: '{job="quorate", limit="offsets"}', value: 1 }]
 
+  # The leader of the registry changes while the alert is pending.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_namespace_held{job="quorate", instance="a", prefix="shop.", limit="groups"}', values: 79x59 80x2 stale }
+      - { series: 'quorate_namespace_limit{job="quorate", instance="a", prefix="shop.", limit="groups"}', values: 100x62 stale }
+      - { series: 'quorate_namespace_held{job="quorate", instance="b", prefix="shop.", limit="groups"}', values: _x63 80x60 }
+      - { series: 'quorate_namespace_limit{job="quorate", instance="b", prefix="shop.", limit="groups"}', values: _x63 100x60 }
+      - { series: 'quorate_namespace_held{job="quorate", instance="a", prefix="ads.", limit="groups"}', values: 900x180 }
+    alert_rule_test: [{ alertname: QuorateNamespaceNearLimit, eval_time: 64m, exp_alerts: [] }]
+    promql_expr_test:
+      - expr: count by (job, prefix, limit) (ALERTS{alertname="QuorateNamespaceNearLimit", alertstate="firing"})
+        eval_time: 66m
+        exp_samples: [{ labels: '{job="quorate", prefix="shop.", limit="groups"}', value: 1 }]
+
   - interval: 1m
     input_series:
       - { series: 'quorate_topic_compactions_waiting{job="quorate", instance="a", topic="users"}', values: 0x59 1x29 stale }

@@ -35,6 +35,7 @@ import io.quorate.node.cluster.security.runtime.AccessHistory;
 import io.quorate.node.cluster.security.runtime.LocalSecurity;
 import io.quorate.node.cluster.security.runtime.SecurityDuties;
 import io.quorate.node.cluster.transaction.Transactions;
+import io.quorate.node.cluster.usage.UsageMeter;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.disk.DiskSpace;
@@ -124,6 +125,7 @@ final class AdmittedNode {
     private final Optional<ClusterArchive> archive;
     private final Optional<ArchiveWatch> archiveWatch;
     private final Optional<TopicRestores> restores;
+    private final UsageMeter usage;
     private final Transactions transactions;
     private final ConsumerGroups groups;
     private final MissingLogs missingLogs;
@@ -299,6 +301,8 @@ final class AdmittedNode {
         archiveWatch = archive.map(
                 part -> new ArchiveWatch(part, metadata(), host.replicas().reports()));
         restores = archive.map(found -> new TopicRestores(found, metadata(), this::followRegistry));
+        usage = new UsageMeter(metadata, replicas, questions, warnings);
+        security.measureWith(usage::totalsOf);
         transactions = new Transactions(
                 settings.clientAddress(),
                 settings.transactions(),
@@ -307,6 +311,7 @@ final class AdmittedNode {
                 questions,
                 peers,
                 this::groups,
+                usage,
                 seams.prng());
         groups = new ConsumerGroups(
                 context,
@@ -317,6 +322,7 @@ final class AdmittedNode {
                 questions,
                 new KnownBreaks(loop, time, questions, leaders, peers, life),
                 transactions.coordinators(),
+                usage,
                 warnings);
         missingLogs = new MissingLogs(life, replicas.reports(), warnings);
         replicas.campaigns().holdBelow(life.get().groupId());
@@ -462,6 +468,7 @@ final class AdmittedNode {
     private void afterRegistryChanged() {
         journalUpkeep.check();
         groups.onRegistryChanged();
+        transactions.onRegistryChanged();
         archive.ifPresent(ClusterArchive::onRegistryChanged);
         restores.ifPresent(TopicRestores::onRegistryChanged);
         duties.onRegistryChanged();
@@ -511,6 +518,7 @@ final class AdmittedNode {
             }
         });
         timers.repeat(Job.MOVES, MOVES_EVERY_MILLIS, this::advanceMoves);
+        timers.repeat(Job.USAGE, UsageMeter.TICK_MILLIS, usage::tick);
         renewal.start();
         timers.repeat(Job.JOURNAL, JOURNAL_EVERY_MILLIS, journalUpkeep::check);
         scrubber.start();

@@ -13,6 +13,7 @@ final class NodeTimers {
         GOSSIP,
         HOUSEKEEPING,
         MOVES,
+        USAGE,
         JOURNAL,
         SET_ASIDE,
         STAMP_RENEWAL,

@@ -144,6 +144,11 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
     }
 
     @Override
+    public String prefixOf(String name) {
+        return metadata.registry().access().namespaces().prefixOf(name);
+    }
+
+    @Override
     public ClusterSettings settings() {
         return metadata.settings();
     }

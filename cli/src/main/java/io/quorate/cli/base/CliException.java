@@ -120,6 +120,9 @@ public final class CliException extends RuntimeException {
             return "quorate explain --group NAME names the transaction, which its producer or its time-out ends; if you"
                     + " cannot wait, quorate transaction abort ID discards its records in all partitions, for good";
         }
+        if (e.lastRefusal().orElse(e).metadata().containsKey("stored_bytes")) {
+            return "quorate topic list shows the size of each topic; appends resume when the namespace has room";
+        }
         if (!OUTAGES.contains(reason)) {
             return hintFor(reason);
         }

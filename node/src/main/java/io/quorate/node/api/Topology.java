@@ -53,6 +53,9 @@ public interface Topology {
     /** Returns the settings of a topic; the defaults if there is no such topic. */
     TopicSettings settingsOf(String topic);
 
+    /** Returns the prefix of the namespace that covers a name; empty if none does. */
+    String prefixOf(String name);
+
     /** Returns the partition that has this group id. */
     Optional<TopicPartition> partitionOf(long groupId);
 

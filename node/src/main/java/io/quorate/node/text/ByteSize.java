@@ -49,6 +49,15 @@ public final class ByteSize {
         return Long.toString(bytes);
     }
 
+    /** Formats a measured size with three digits or more. For sentences. */
+    public static String formatRounded(long bytes) {
+        long unit = 1;
+        while (bytes / unit >= 100 << 10) {
+            unit <<= 10;
+        }
+        return formatWithUnit(bytes / unit * unit);
+    }
+
     /** As {@link #format}, but a plain number of bytes gets its unit too. For sentences. */
     public static String formatWithUnit(long bytes) {
         String size = format(bytes);

@@ -9,11 +9,16 @@ import io.quorate.node.cluster.ReplicatedCounter.Leader;
 import io.quorate.node.cluster.VirtualCluster.Answer;
 import io.quorate.node.cluster.coordinator.runtime.Attempts;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
+import io.quorate.node.cluster.coordinator.runtime.NamespaceLink;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.NamespaceTable;
+import io.quorate.node.cluster.namespace.PrefixCounts;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -23,13 +28,27 @@ class CoordinatorRuntimeTest {
     private final VirtualCluster cluster = new VirtualCluster(3);
     private final Map<VirtualNode, CoordinatorRuntime<Leader>> runtimes = new LinkedHashMap<>();
 
+    private static final class NoNamespaces implements NamespaceLink {
+        @Override
+        public Optional<NamespaceTable> namespaces() {
+            return Optional.empty();
+        }
+
+        @Override
+        public void onCounted(long groupId, Supplier<List<Map.Entry<Limit, PrefixCounts>>> counts) {}
+    }
+
     @BeforeEach
     void start() {
         for (VirtualNode node : cluster.all()) {
             node.onAdmitted = parts -> runtimes.put(
                     node,
                     CoordinatorRuntime.of(
-                            new ReplicatedCounter(), parts.metadata(), parts.replicas(), parts.questions()));
+                            new ReplicatedCounter(),
+                            parts.metadata(),
+                            parts.replicas(),
+                            parts.questions(),
+                            new NoNamespaces()));
             node.start();
         }
         cluster.awaitReady();

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 final class DeadGroups {
     private static final List<String> LIVING = List.of("workers-1", "workers-2", "classic", "heartbeats");
 
-    /** The living groups of one run. They fit into each capacity. */
-    private static final int MIN_GROUPS = 3;
+    /** The three living groups of one run fit into each capacity, also as a share beside namespaces. */
+    private static final int MIN_GROUPS = 4;
 
     /** For the topic that is created again and again, whose offsets are forgotten with a delay. */
     private static final int SPARE_OFFSETS = 32;

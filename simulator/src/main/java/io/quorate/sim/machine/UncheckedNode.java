@@ -136,6 +136,11 @@ public final class UncheckedNode {
         observer = other;
     }
 
+    /** Sets the limits of the coordinators, from the next start on. */
+    public void configure(GroupSettings groups, TransactionSettings transactions) {
+        settings = settings.with(groups).with(transactions);
+    }
+
     /** Gives the node an archive, from its next start on. */
     public void archiveInto(SimulatedBucket shared) {
         bucket = Optional.of(shared);

@@ -41,6 +41,8 @@ enum Harness {
 
     /** More producers than a partition can remember. */
     CROWD(SeedRun.Crowd.class, Invariant.values()),
+    /** A team that takes all that it can get, beside a modest one. */
+    TEAMS(SeedRun.Teams.class, Invariant.values()),
 
     /** Only Raft cores, with disks in memory. This runs hundreds of times as many schedules in the same time. */
     CORE(RandomScheduleRun.class, ProtocolProperty.values()),

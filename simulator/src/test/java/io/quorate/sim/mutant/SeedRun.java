@@ -4,6 +4,7 @@ package io.quorate.sim.mutant;
 import io.quorate.sim.PlotRun;
 import io.quorate.sim.fault.ElectionStorm;
 import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.recovery.GreedyTeam;
 import io.quorate.sim.recovery.OperatorRun;
 import io.quorate.sim.recovery.ProducerCrowd;
 import io.quorate.sim.run.Simulation;
@@ -156,6 +157,14 @@ public final class SeedRun implements LongFunction<String> {
         @Override
         public String apply(long seed) {
             return outcomeOf(() -> ProducerCrowd.run(seed));
+        }
+    }
+
+    /** Runs a {@link GreedyTeam}. */
+    public static final class Teams implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> GreedyTeam.run(seed));
         }
     }
 

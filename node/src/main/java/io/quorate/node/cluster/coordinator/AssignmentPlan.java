@@ -11,6 +11,8 @@ import io.quorate.node.cluster.coordinator.state.GroupRefusals;
 import io.quorate.node.cluster.coordinator.state.Member;
 import io.quorate.node.cluster.coordinator.state.Subscription;
 import io.quorate.node.cluster.coordinator.state.Usage;
+import io.quorate.node.cluster.namespace.CopiedLimits;
+import io.quorate.node.cluster.namespace.PrefixCounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +22,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /**
  * The owners that a managed group should have, and the next step towards them. A partition with the wrong owner is
@@ -27,15 +30,22 @@ import java.util.TreeSet;
  * loop only.
  */
 final class AssignmentPlan {
-    /** Counts the partitions in all plans of a coordinator, which may not exceed the limit of owners. */
+    /** Counts the partitions in all plans of a coordinator, which may not exceed the limit of owners or a share of it. */
     static final class Room {
-        private int planned;
+        private final PrefixCounts planned = new PrefixCounts();
+        private final Supplier<CopiedLimits> limits;
+
+        Room(Supplier<CopiedLimits> limits) {
+            this.limits = limits;
+        }
 
         Optional<Refusal> whyNot(String group, int more) {
-            return planned + more <= Usage.MAX_OWNERS
-                    ? Optional.empty()
-                    : Optional.of(
-                            GroupRefusals.limit(group, "assigned partitions", (long) planned + more, Usage.MAX_OWNERS));
+            String things = Usage.Limit.OWNED_PARTITIONS.things();
+            return planned.total() + more <= Usage.MAX_OWNERS
+                    ? limits.get()
+                            .whyOverShare(limits.get().prefixOf(group), things, Usage.MAX_OWNERS, planned, more)
+                            .map(refusal -> refusal.with("group", group))
+                    : Optional.of(GroupRefusals.limit(group, things, planned.total() + more, Usage.MAX_OWNERS));
         }
     }
 
@@ -55,6 +65,10 @@ final class AssignmentPlan {
     /** How many partitions are not in the plan for lack of room. */
     private int leftOut;
 
+    // The group, and the namespace for which its plan counts.
+    private String name = "";
+    private String prefix = "";
+
     private boolean reached;
 
     AssignmentPlan(TopicCatalog catalog, Room room) {
@@ -72,7 +86,7 @@ final class AssignmentPlan {
     }
 
     void discard() {
-        room.planned -= wanted.size();
+        room.planned.add(prefix, -wanted.size());
         wanted = new TreeMap<>();
     }
 
@@ -82,7 +96,7 @@ final class AssignmentPlan {
     }
 
     private boolean hasRoomAgain() {
-        return leftOut > 0 && room.planned + leftOut <= Usage.MAX_OWNERS;
+        return leftOut > 0 && room.whyNot(name, leftOut).isEmpty();
     }
 
     /** Whether the member is to get a partition that it does not have yet. */
@@ -146,7 +160,10 @@ final class AssignmentPlan {
     }
 
     private void plan(Group group) {
+        int former = wanted.size();
         discard();
+        name = group.name();
+        prefix = room.limits.get().prefixOf(name);
         plannedVersion = catalog.version();
         SortedMap<String, List<String>> subscriptions = new TreeMap<>();
         topics.clear();
@@ -158,9 +175,10 @@ final class AssignmentPlan {
         }
         wanted = strategyOf(group) == Strategy.RANGE
                 ? RangeAssignor.assign(
-                        group.members().values().stream().map(Member::profile).toList(), partitionsThatFit(group))
-                : Assignor.assign(subscriptions, partitionsThatFit(group), keepers(group));
-        room.planned += wanted.size();
+                        group.members().values().stream().map(Member::profile).toList(),
+                        partitionsThatFit(group, former))
+                : Assignor.assign(subscriptions, partitionsThatFit(group, former), keepers(group));
+        room.planned.add(prefix, wanted.size());
     }
 
     /** Returns the strategy that most members ask for. Only Kafka's members can ask. */
@@ -172,19 +190,24 @@ final class AssignmentPlan {
         return forRange > 0 ? Strategy.RANGE : Strategy.UNIFORM;
     }
 
-    /** If topics have grown beyond the room, the group goes on with the partitions that have an owner. */
-    private List<TopicPartition> partitionsThatFit(Group group) {
+    /**
+     * If topics have grown beyond the room, the group goes on with the partitions that have an owner.
+     *
+     * @param former the size of its last plan, which it keeps although its share may have shrunk
+     */
+    private List<TopicPartition> partitionsThatFit(Group group, int former) {
         int all = topics.stream()
                 .mapToInt(topic -> catalog.partitionsOf(topic).size())
                 .sum();
-        List<TopicPartition> fitting = room.whyNot(group.name(), all).isEmpty()
-                ? topics.stream()
-                        .flatMap(topic -> catalog.partitionsOf(topic).stream())
-                        .toList()
-                : group.owners().keySet().stream()
-                        .flatMap(partition -> catalog.name(partition).stream())
-                        .filter(partition -> topics.contains(partition.topic()))
-                        .toList();
+        List<TopicPartition> fitting =
+                all <= former || room.whyNot(group.name(), all).isEmpty()
+                        ? topics.stream()
+                                .flatMap(topic -> catalog.partitionsOf(topic).stream())
+                                .toList()
+                        : group.owners().keySet().stream()
+                                .flatMap(partition -> catalog.name(partition).stream())
+                                .filter(partition -> topics.contains(partition.topic()))
+                                .toList();
         leftOut = all - fitting.size();
         return fitting;
     }

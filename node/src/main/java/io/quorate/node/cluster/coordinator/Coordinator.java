@@ -64,7 +64,7 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
     private final ClassicCoordinator classic;
     private final Staging staging;
     private final GroupReports reports;
-    private final AssignmentPlan.Room room = new AssignmentPlan.Room();
+    private final AssignmentPlan.Room room;
 
     /** The managed groups that have members, by name. */
     private final SortedMap<String, LiveGroup> live = new TreeMap<>();
@@ -90,6 +90,7 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
         this.catalog = catalog;
         this.settings = settings;
         this.log = log;
+        this.room = new AssignmentPlan.Room(() -> machine.usage().copied());
         this.expiry = new Expiry(replica.context().time(), settings, log);
         this.journal =
                 new GroupJournal(replica.name().groupId(), replica.context().observer(), loop.clock());
@@ -149,7 +150,8 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
                 .map(limit -> new Fill(
                         replica.name().partition(),
                         limit,
-                        usage.of(limit),
+                        usage.holdings(limit),
+                        !usage.copied().isEmpty(),
                         usage.max(limit, capacity),
                         machine.groups()))
                 .toList();

@@ -4,6 +4,8 @@ package io.quorate.node.cluster.coordinator;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.cluster.coordinator.state.Group;
 import io.quorate.node.cluster.coordinator.state.Usage.Limit;
+import io.quorate.node.cluster.namespace.FairShare;
+import io.quorate.node.cluster.namespace.PrefixCounts;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -12,14 +14,19 @@ import java.util.List;
  * How much of one limit a coordinator uses.
  *
  * @param partition the coordinator's, in the internal topic
- * @param groups a live view, sorted by name; read it only on the event loop
+ * @param isShared whether namespaces exist, so that each has only its share
+ * @param groups a live view, as is {@code held}, sorted by name; read both only on the event loop
  */
-public record Fill(int partition, Limit limit, long used, int max, Collection<Group> groups) {
+public record Fill(int partition, Limit limit, PrefixCounts held, boolean isShared, int max, Collection<Group> groups) {
     /** A beginning of names is worth naming if its groups use one part in this many. */
     private static final int PARTS = 4;
 
+    /** The largest holder is refused first, so its share counts if there are shares. */
     public double ratio() {
-        return (double) used / max;
+        long largest = held.largest().stream().mapToLong(held::of).max().orElse(0);
+        return Math.max(
+                (double) held.total() / max,
+                isShared ? (double) largest / FairShare.most(max, held.total() - largest) : 0);
     }
 
     /**
@@ -33,9 +40,11 @@ public record Fill(int partition, Limit limit, long used, int max, Collection<Gr
         String prefix = commonBeginning(users);
         List<Group> family =
                 users.stream().filter(group -> group.name().startsWith(prefix)).toList();
-        String state = GroupApi.TOPIC + "/" + partition + " has " + used + " of at most " + max + " " + limit.things()
+        String state = GroupApi.TOPIC + "/" + partition + " has " + held.total() + " of at most " + max + " "
+                + limit.things()
                 + (near > 1 ? ", and is the fullest of " + near + " partitions near that limit on this node" : "")
-                + "; a full partition refuses each commit or join that needs more; ";
+                + "; a full partition refuses each commit or join that needs more; "
+                + (isShared ? held.describeShares() + "; " : "");
         if (prefix.isEmpty() || family.size() == 1) {
             List<String> largest = users.stream()
                     .sorted(Comparator.comparingLong(group -> -group.uses(limit)))
@@ -63,7 +72,7 @@ public record Fill(int partition, Limit limit, long used, int max, Collection<Gr
         long share = 0;
         for (int first = 0, last = 0; last < uses.length; last++) {
             share += uses[last];
-            for (; first <= last && share * PARTS >= used; share -= uses[first++]) {
+            for (; first <= last && share * PARTS >= held.total(); share -= uses[first++]) {
                 String common =
                         common(sorted.get(first).name(), sorted.get(last).name());
                 longest = common.length() > longest.length() ? common : longest;

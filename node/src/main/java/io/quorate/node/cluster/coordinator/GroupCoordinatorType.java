@@ -9,6 +9,11 @@ import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.CommandCodec;
 import io.quorate.node.cluster.coordinator.state.Effect;
 import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
+import io.quorate.node.cluster.coordinator.state.Usage;
+import io.quorate.node.cluster.namespace.CopiedLimits;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.NamespaceTable;
+import io.quorate.node.cluster.namespace.PrefixCounts;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
@@ -16,6 +21,8 @@ import io.quorate.node.replication.transaction.TransactionCoordinators;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.Payload;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /** Describes the coordinators of consumer groups to their runtime. */
@@ -57,6 +64,19 @@ public record GroupCoordinatorType(
         // The registry here may be behind that of an earlier leader.
         boolean isWide = machine.isWide() || node.features().isOn(Feature.KAFKA_GROUPS);
         return CommandCodec.entry(isWide, node.time().isSure(), commands);
+    }
+
+    @Override
+    public Optional<Command> copyOfLimits(GroupStateMachine machine, NamespaceTable namespaces) {
+        CopiedLimits wanted = CopiedLimits.of(namespaces, Limit.GROUPS, Limit.OFFSETS);
+        return wanted.equals(machine.usage().copied()) ? Optional.empty() : Optional.of(new Command.CopyLimits(wanted));
+    }
+
+    @Override
+    public List<Map.Entry<Limit, PrefixCounts>> holdings(GroupStateMachine machine) {
+        return List.of(
+                Map.entry(Limit.GROUPS, machine.usage().holdings(Usage.Limit.GROUPS)),
+                Map.entry(Limit.OFFSETS, machine.usage().holdings(Usage.Limit.OFFSETS)));
     }
 
     /** With a registry that lacks a partition of the state, the leader would leave it out of assignments. */

@@ -9,6 +9,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.group.BreakCut;
 import io.quorate.node.replication.group.GroupGauge;
+import io.quorate.node.replication.group.NamespaceGauge;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.Membership;
 import io.quorate.raft.Persist;
@@ -188,5 +189,11 @@ public record BothObservers(ReplicaObserver first, ReplicaObserver second) imple
     public void onLimitsMeasured(Map<String, Double> ratios) {
         first.onLimitsMeasured(ratios);
         second.onLimitsMeasured(ratios);
+    }
+
+    @Override
+    public void onNamespacesMeasured(List<NamespaceGauge> gauges) {
+        first.onNamespacesMeasured(gauges);
+        second.onNamespacesMeasured(gauges);
     }
 }

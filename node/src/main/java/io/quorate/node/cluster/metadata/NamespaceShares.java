@@ -6,12 +6,17 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.namespace.Holdings;
 import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.NamespaceTable;
+import io.quorate.node.cluster.namespace.PrefixCounts;
+import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.cluster.security.AccessState;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -66,6 +71,68 @@ public record NamespaceShares(MetadataStateMachine registry) {
         return all;
     }
 
+    /** A table of the registry that the namespaces share. */
+    public record Table(String things, long size, PrefixCounts held) {}
+
+    /** @param holdings as {@link #holdings} has returned them */
+    public List<Table> tables(Map<String, Holdings> holdings, long nowMillis) {
+        AccessState access = registry.access();
+        BiFunction<String, Limit, Long> amount = (prefix, limit) ->
+                Objects.requireNonNull(holdings.get(prefix)).amounts().getOrDefault(limit, 0L);
+        return List.of(
+                table(
+                        "topics",
+                        MetadataLimits.MAX_TOPICS,
+                        registry.topics().size(),
+                        prefix -> held(prefix, Size::topics)),
+                table(
+                        "partitions",
+                        MetadataLimits.maxPartitions(registry.features(), activeNodes()),
+                        registry.partitions(),
+                        prefix -> held(prefix, Size::partitions)),
+                table(
+                        "replicas",
+                        (long) activeNodes() * MetadataLimits.MAX_REPLICAS_PER_NODE,
+                        allReplicas(),
+                        prefix -> amount.apply(prefix, Limit.REPLICAS)),
+                table(
+                        "users",
+                        AccessLimits.MAX_USERS,
+                        access.users().size(),
+                        prefix -> amount.apply(prefix, Limit.USERS)),
+                table(
+                        "tokens",
+                        AccessLimits.MAX_TOKENS,
+                        access.tokens().stream()
+                                .filter(token -> !token.isExpiredAt(nowMillis))
+                                .count(),
+                        prefix -> amount.apply(prefix, Limit.TOKENS)),
+                table(
+                        "rules",
+                        AccessLimits.MAX_RULES,
+                        access.rules().size(),
+                        prefix -> amount.apply(prefix, Limit.RULES)));
+    }
+
+    private Table table(String things, long size, long used, ToLongFunction<String> own) {
+        PrefixCounts held = new PrefixCounts();
+        registry.access().namespaces().all().forEach(row -> held.add(row.prefix(), own.applyAsLong(row.prefix())));
+        held.add("", Math.max(0, used - held.total()));
+        return new Table(things, size, held);
+    }
+
+    private int activeNodes() {
+        return (int) registry.nodes().values().stream()
+                .filter(node -> node.state() == NodeRecord.State.ACTIVE)
+                .count();
+    }
+
+    private long allReplicas() {
+        return registry.nodes().keySet().stream()
+                .mapToLong(registry.loads()::replicas)
+                .sum();
+    }
+
     private static Map<String, Long> counts(Stream<String> prefixes) {
         return prefixes.collect(Collectors.groupingBy(prefix -> prefix, TreeMap::new, Collectors.counting()));
     }
@@ -84,9 +151,7 @@ public record NamespaceShares(MetadataStateMachine registry) {
             return Optional.empty();
         }
         Growth growth = new Growth(this, namespaces.prefixOf(topic), before, after);
-        int active = (int) registry.nodes().values().stream()
-                .filter(node -> node.state() == NodeRecord.State.ACTIVE)
-                .count();
+        int active = activeNodes();
         return growth.whyOverLimit()
                 .or(() -> growth.whyUnfair("topics", Size::topics, registry.topics()::size, MetadataLimits.MAX_TOPICS))
                 .or(() -> growth.whyUnfair(
@@ -97,9 +162,7 @@ public record NamespaceShares(MetadataStateMachine registry) {
                 .or(() -> growth.whyUnfair(
                         "replicas",
                         Size::replicas,
-                        () -> registry.nodes().keySet().stream()
-                                .mapToLong(registry.loads()::replicas)
-                                .sum(),
+                        this::allReplicas,
                         (long) active * MetadataLimits.MAX_REPLICAS_PER_NODE))
                 .or(() -> growth.whyUnfair(
                         "characters in long settings",

@@ -22,6 +22,11 @@ public final class FairShare {
         return held <= 1 || held <= HELD_PER_FREE * free;
     }
 
+    /** Returns the most that one holder may have of a table, beside that of the others. */
+    public static long most(long size, long others) {
+        return Math.max(1, HELD_PER_FREE * (size - others) / (HELD_PER_FREE + 1));
+    }
+
     /**
      * @param prefix empty for the names outside all namespaces
      * @param things such as "topics"

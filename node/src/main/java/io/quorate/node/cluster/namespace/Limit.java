@@ -4,7 +4,7 @@ package io.quorate.node.cluster.namespace;
 import io.quorate.node.api.Refusal;
 import java.util.Locale;
 
-/** An amount that a namespace can limit, in the whole cluster. */
+/** An amount that a namespace can limit, in the whole cluster. Logs store the position of a constant. */
 public enum Limit {
     REPLICAS,
     STORED_BYTES,
@@ -28,6 +28,18 @@ public enum Limit {
     /** Returns the command that raises this limit. */
     public String cure(String prefix) {
         return "`quorate namespace alter " + prefix + " --max-" + field().replace('_', '-') + "`";
+    }
+
+    /** Refuses growth where the amount in the whole cluster is not known exactly. */
+    Refusal noRoom(String prefix, long more, long most) {
+        String cure = this == TRANSACTIONAL_IDS ? "reuse its ids, since unused ones stay for days" : "delete groups";
+        return Refusal.of(
+                        Refusal.Reason.LIMIT_REACHED,
+                        "namespace \"" + prefix + "\" has no room for " + more + " more within its limit of " + most
+                                + " " + label() + "; " + cure + ", or ask an administrator of the cluster for "
+                                + cure(prefix))
+                .with("namespace", prefix)
+                .with("limit", field());
     }
 
     /** Refuses a change after which the namespace would have {@code wanted}. */

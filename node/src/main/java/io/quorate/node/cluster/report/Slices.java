@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 
 /** Works through a long list on the event loop, and leaves the loop to others in between. */
-final class Slices {
+public final class Slices {
     /** The replicas or partitions in one turn. They take well under a millisecond. */
     private static final int SLICE = 256;
 
@@ -16,7 +16,7 @@ final class Slices {
 
     private Slices() {}
 
-    static <T> void each(GuardedLoop loop, List<T> items, Consumer<T> step, Runnable then) {
+    public static <T> void each(GuardedLoop loop, List<T> items, Consumer<T> step, Runnable then) {
         each(loop, items.iterator(), item -> 1, step, then);
     }
 

@@ -38,7 +38,7 @@ public interface Security {
     /** Makes a change if this node is the metadata leader, and answers with the number of things that it changed. */
     void change(AccessChange change, Consumer<Result<Integer>> answer);
 
-    /** Returns what each namespace has in the registry, by prefix. */
+    /** Returns what each namespace has, by prefix. Bytes and the counts of coordinators are a few seconds old, or absent. */
     SortedMap<String, Holdings> holdings();
 
     /** Whether all nodes understand the feature. False if this node is not admitted. */

@@ -16,6 +16,7 @@ import io.quorate.node.api.TransactionApi;
 import io.quorate.node.api.TransactionRefusals;
 import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorType;
+import io.quorate.node.cluster.namespace.CopiedLimits;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
@@ -33,6 +34,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,8 +105,8 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
 
     void init(String name, TransactionCommand.Init init, Consumer<Result<ProducerEpoch>> answer) {
         afterEnding(name, answer, () -> {
-            if (machine.find(name) == null) {
-                makeRoom();
+            if (machine.find(name) == null && machine.whyOverLimit(name).isEmpty()) {
+                makeRoom(name);
             }
             submit(
                     command(name).setFreshId(freshId()).setInit(init),
@@ -289,14 +291,27 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
         afterEnding(name, answer, () -> answer.accept(new Result.Ok<>(next)));
     }
 
-    private void makeRoom() {
+    private void makeRoom(String name) {
         int count = Math.max(1, type.settings().maxNames() / EVICTED_PART);
-        if (!isEvicting && machine.all().size() + count > type.settings().maxNames()) {
-            for (TransactionalId id : Eviction.choose(machine.all(), count)) {
+        if (!isEvicting && machine.whyNoRoom(name, count).isPresent()) {
+            for (TransactionalId id : Eviction.choose(evictableFor(name), count)) {
                 isEvicting = true;
                 log.submit(expiryOf(id), result -> isEvicting = false);
             }
         }
+    }
+
+    /** A namespace pushes out only its own names, and those of the largest holder. */
+    private List<TransactionalId> evictableFor(String name) {
+        CopiedLimits limits = machine.limits();
+        return Stream.concat(machine.names().largest().stream().limit(1), Stream.of(limits.prefixOf(name)))
+                .map(prefix -> machine.all().stream()
+                        .filter(id -> TransactionRules.isFinished(id)
+                                && limits.prefixOf(id.getName()).equals(prefix))
+                        .toList())
+                .filter(ids -> !ids.isEmpty())
+                .findFirst()
+                .orElse(List.of());
     }
 
     private static TransactionCommand expiryOf(TransactionalId id) {

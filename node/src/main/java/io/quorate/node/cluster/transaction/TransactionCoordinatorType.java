@@ -10,6 +10,10 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TransactionSettings;
 import io.quorate.node.cluster.coordinator.runtime.CommandLog;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorType;
+import io.quorate.node.cluster.namespace.CopiedLimits;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.NamespaceTable;
+import io.quorate.node.cluster.namespace.PrefixCounts;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
@@ -17,6 +21,8 @@ import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.Payload;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /** Describes the coordinators of transactions to their runtime. */
@@ -58,6 +64,17 @@ record TransactionCoordinatorType(
         commands.forEach(command -> entry.addCommands(TransactionStateMachine.parse(
                 TransactionCommand.parser(), ByteString.copyFrom(command.asReadOnlyBuffer()))));
         return Payload.wrap(entry.build().toByteArray());
+    }
+
+    @Override
+    public Optional<TransactionCommand> copyOfLimits(TransactionStateMachine machine, NamespaceTable namespaces) {
+        CopiedLimits wanted = CopiedLimits.of(namespaces, Limit.TRANSACTIONAL_IDS);
+        return wanted.equals(machine.limits()) ? Optional.empty() : Optional.of(TransactionStateMachine.copyOf(wanted));
+    }
+
+    @Override
+    public List<Map.Entry<Limit, PrefixCounts>> holdings(TransactionStateMachine machine) {
+        return List.of(Map.entry(Limit.TRANSACTIONAL_IDS, machine.names()));
     }
 
     @Override

@@ -11,9 +11,15 @@ import io.quorate.internal.v1.TransactionCommands;
 import io.quorate.internal.v1.TransactionalId;
 import io.quorate.internal.v1.TransactionalIds;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TransactionRefusals;
 import io.quorate.node.api.TransactionSettings;
+import io.quorate.node.cluster.namespace.CopiedLimits;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.PrefixCounts;
+import io.quorate.node.replication.group.FieldReader;
+import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.EntryId;
@@ -27,6 +33,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +51,11 @@ final class TransactionStateMachine implements StateMachine {
     private final Shares unfinished;
     private final Shares participants;
     private final PartitionShares inPartitions;
+    // By namespace.
+    private final PrefixCounts names = new PrefixCounts();
+    private final PrefixCounts enlisted = new PrefixCounts();
+
+    private CopiedLimits limits = CopiedLimits.NONE;
     private long appliedTerm;
 
     TransactionStateMachine(
@@ -70,6 +82,48 @@ final class TransactionStateMachine implements StateMachine {
         return Collections.unmodifiableCollection(ids.tailMap(name, false).values());
     }
 
+    CopiedLimits limits() {
+        return limits;
+    }
+
+    /** Returns the live count, for reading. */
+    PrefixCounts names() {
+        return names;
+    }
+
+    /** Empty if this many new names fit into the table, and into the share of the namespace that has this name. */
+    Optional<Refusal> whyNoRoom(String name, int more) {
+        String things = Limit.TRANSACTIONAL_IDS.label();
+        return ids.size() + more > settings.maxNames()
+                ? Optional.of(TransactionRefusals.limit(
+                        "the coordinator", things, (long) ids.size() + more, settings.maxNames()))
+                : limits.whyOverShare(limits.prefixOf(name), things, settings.maxNames(), names, more);
+    }
+
+    Optional<Refusal> whyOverLimit(String name) {
+        return limits.whyOverLimit(limits.prefixOf(name), Limit.TRANSACTIONAL_IDS, names, 1);
+    }
+
+    static TransactionCommand copyOf(CopiedLimits limits) {
+        return TransactionCommand.newBuilder().setCopyLimits(encode(limits)).build();
+    }
+
+    private static ByteString encode(CopiedLimits limits) {
+        return limits.isEmpty()
+                ? ByteString.EMPTY
+                : ByteString.copyFrom(
+                        limits.write(new FieldWriter()).toPayload().asReadOnlyBuffer());
+    }
+
+    private void copyLimits(ByteString encoded) {
+        ids.values().forEach(id -> countInNamespace(id, -1));
+        limits = encoded.isEmpty()
+                ? CopiedLimits.NONE
+                : CopiedLimits.read(
+                        new FieldReader(Payload.wrap(encoded.toByteArray()), "the limits of a coordinator"));
+        ids.values().forEach(id -> countInNamespace(id, 1));
+    }
+
     /** Each command replaces one range of names, so the state is whole even if the leader fails between two. */
     List<TransactionCommand> restatement() {
         List<TransactionCommand> commands = new ArrayList<>();
@@ -88,6 +142,7 @@ final class TransactionStateMachine implements StateMachine {
             }
         }
         commands.add(TransactionCommand.newBuilder().setRestate(part).build());
+        commands.add(copyOf(limits));
         return commands;
     }
 
@@ -137,6 +192,8 @@ final class TransactionStateMachine implements StateMachine {
         TransactionalId id = ids.get(command.getName());
         if (command.hasRestate()) {
             restate(command);
+        } else if (command.hasCopyLimits()) {
+            copyLimits(command.getCopyLimits());
         } else if (command.hasExpire()) {
             if (id != null && TransactionRules.isFinished(id) && id.getUsedIndex() == command.getExpire()) {
                 remove(id);
@@ -159,10 +216,8 @@ final class TransactionStateMachine implements StateMachine {
             @Nullable TransactionalId id, TransactionCommand command, LogEntry entry, boolean isTimeSure) {
         String name = command.getName();
         if (command.hasInit()) {
-            return id == null && ids.size() >= settings.maxNames()
-                    ? new Result.Refused<>(TransactionRefusals.limit(
-                            "the coordinator", "transactional ids", ids.size() + 1L, settings.maxNames()))
-                    : TransactionRules.init(id, command);
+            Optional<Refusal> full = id == null ? whyOverLimit(name).or(() -> whyNoRoom(name, 1)) : Optional.empty();
+            return full.isPresent() ? new Result.Refused<>(full.get()) : TransactionRules.init(id, command);
         }
         if (id == null) {
             StoredProducer producer = command.hasEnlist()
@@ -187,9 +242,16 @@ final class TransactionStateMachine implements StateMachine {
 
     private Result<TransactionalId> ifThereIsRoom(
             TransactionalId id, TransactionCommand.Enlist enlist, TransactionalId next) {
+        int more = countParticipants(next) - countParticipants(id);
         return unfinished
                 .whyNot(id.getUser(), id.hasOpen() ? 0 : 1)
-                .or(() -> participants.whyNot(id.getUser(), countParticipants(next) - countParticipants(id)))
+                .or(() -> participants.whyNot(id.getUser(), more))
+                .or(() -> limits.whyOverShare(
+                        limits.prefixOf(id.getName()),
+                        "partitions in transactions",
+                        settings.maxParticipants(),
+                        enlisted,
+                        more))
                 .or(() -> inPartitions.whyNot(id, enlist.getParticipantsList()))
                 .<Result<TransactionalId>>map(Result.Refused::new)
                 .orElse(new Result.Ok<>(next));
@@ -222,6 +284,13 @@ final class TransactionStateMachine implements StateMachine {
         unfinished.add(id.getUser(), TransactionRules.isFinished(id) ? 0 : sign);
         participants.add(id.getUser(), sign * countParticipants(id));
         inPartitions.count(id, sign);
+        countInNamespace(id, sign);
+    }
+
+    private void countInNamespace(TransactionalId id, long sign) {
+        String prefix = limits.prefixOf(id.getName());
+        names.add(prefix, sign);
+        enlisted.add(prefix, sign * countParticipants(id));
     }
 
     private static int countParticipants(TransactionalId id) {
@@ -241,16 +310,21 @@ final class TransactionStateMachine implements StateMachine {
     @Override
     public Frozen freeze() {
         List<TransactionalId> copy = List.copyOf(ids.values());
-        return () -> Payload.wrap(
-                TransactionalIds.newBuilder().addAllIds(copy).build().toByteArray());
+        ByteString copied = encode(limits);
+        return () -> Payload.wrap(TransactionalIds.newBuilder()
+                .addAllIds(copy)
+                .setLimits(copied)
+                .build()
+                .toByteArray());
     }
 
     @Override
     public void restore(GroupSnapshot snapshot) {
         List.copyOf(ids.values()).forEach(this::remove);
-        parse(TransactionalIds.parser(), ByteString.copyFrom(snapshot.state().asReadOnlyBuffer()))
-                .getIdsList()
-                .forEach(this::put);
+        TransactionalIds stored = parse(
+                TransactionalIds.parser(), ByteString.copyFrom(snapshot.state().asReadOnlyBuffer()));
+        copyLimits(stored.getLimits());
+        stored.getIdsList().forEach(this::put);
         appliedTerm = snapshot.last().term();
     }
 }

@@ -25,6 +25,7 @@ import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.runtime.Attempts;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
 import io.quorate.node.cluster.coordinator.runtime.Gather;
+import io.quorate.node.cluster.coordinator.runtime.NamespaceLink;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicName;
@@ -65,6 +66,7 @@ public final class Transactions implements TransactionApi {
             Questions questions,
             Peers peers,
             Supplier<StagedOffsets> offsets,
+            NamespaceLink namespaces,
             Prng prng) {
         ReplicaContext node = replicas.context();
         this.self = node.self();
@@ -74,7 +76,11 @@ public final class Transactions implements TransactionApi {
         LeaderQuestions leaders = new LeaderQuestions(questions, node.locator(), peers);
         Participants participants = new Participants(leaders, metadata, catalog, replicas, offsets);
         runtime = CoordinatorRuntime.of(
-                new TransactionCoordinatorType(node, settings, participants, prng), metadata, replicas, questions);
+                new TransactionCoordinatorType(node, settings, participants, prng),
+                metadata,
+                replicas,
+                questions,
+                namespaces);
         coordinators = new CoordinatorQuestions(settings, runtime, leaders);
         replicas.askAboutTransactions(coordinators);
     }
@@ -82,6 +88,10 @@ public final class Transactions implements TransactionApi {
     /** For the participants on this node. */
     public TransactionCoordinators coordinators() {
         return coordinators;
+    }
+
+    public void onRegistryChanged() {
+        runtime.onRegistryChanged();
     }
 
     /** From now on, requests are refused. */

@@ -134,4 +134,7 @@ public interface ReplicaObserver {
 
     /** Reports by limit which part of it the fullest coordinator of groups on this node uses. Called at intervals. */
     default void onLimitsMeasured(Map<String, Double> ratios) {}
+
+    /** Reports all namespaces while this node leads the registry, and none afterwards. Called at intervals. */
+    default void onNamespacesMeasured(List<NamespaceGauge> gauges) {}
 }

@@ -17,6 +17,7 @@ import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.partition.ByteLimits;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.PartitionReplica;
@@ -109,6 +110,8 @@ public final class LocalReplicas {
     /** Null until it is registered. */
     private @Nullable TransactionCoordinators coordinators;
 
+    private ByteLimits byteLimits = ByteLimits.NONE;
+
     private boolean stopped;
     private boolean isRegistryCurrent;
     private boolean recycling = true;
@@ -151,6 +154,11 @@ public final class LocalReplicas {
     /** Call it before the first log of a partition is open. */
     public void askAboutTransactions(TransactionCoordinators asked) {
         coordinators = asked;
+    }
+
+    /** Call it before the first replica starts. */
+    public void limitBytes(ByteLimits limits) {
+        byteLimits = limits;
     }
 
     /** Proposes the end of a transaction if this node leads the partition, and answers when it is applied. */
@@ -329,7 +337,14 @@ public final class LocalReplicas {
         TopicSettings settings = slot.wanted.settings();
         return new HostedPartition(
                 new PartitionReplica(
-                        context, name, log, cores, partitionLogs, Objects.requireNonNull(coordinators), settings),
+                        context,
+                        name,
+                        log,
+                        cores,
+                        partitionLogs,
+                        Objects.requireNonNull(coordinators),
+                        byteLimits,
+                        settings),
                 compactor,
                 base,
                 settings,

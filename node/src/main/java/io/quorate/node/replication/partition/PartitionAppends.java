@@ -40,6 +40,7 @@ final class PartitionAppends {
     private final GuardedLoop loop;
     private final ClusterClock time;
     private final DiskSpace space;
+    private final ByteLimits limits;
     private final Budget budget;
     private final Features features;
     private final PartitionReplica partition;
@@ -63,6 +64,7 @@ final class PartitionAppends {
             GuardedLoop loop,
             ClusterClock time,
             DiskSpace space,
+            ByteLimits limits,
             Budget budget,
             Features features,
             PartitionReplica partition,
@@ -70,6 +72,7 @@ final class PartitionAppends {
         this.loop = loop;
         this.time = time;
         this.space = space;
+        this.limits = limits;
         this.budget = budget;
         this.features = features;
         this.partition = partition;
@@ -320,10 +323,11 @@ final class PartitionAppends {
         if (!budget.admits(sizeBytes)) {
             return Optional.of(PartitionRefusals.nodeOverloaded(budget));
         }
-        return Optional.empty();
+        Optional<Refusal> full = limits.admit(name, sizeBytes);
+        return full.isPresent() && isInLog(batch, triedSince) ? Optional.empty() : full;
     }
 
-    /** A batch that was accepted under a higher size limit may be sent again. It must be answered as a duplicate. */
+    /** A batch that was accepted before a limit applied may be sent again. It must be answered as a duplicate. */
     private boolean isInLog(Payload batch, OptionalLong triedSince) {
         try {
             return queue.check(verify(batch), triedSince) instanceof ProducerVerdict.Duplicate;

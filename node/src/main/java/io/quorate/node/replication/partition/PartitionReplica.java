@@ -84,6 +84,7 @@ public final class PartitionReplica implements ReplicaListener {
             Function<GroupLog, RaftCore> cores,
             PartitionLog.Maker logs,
             TransactionCoordinators coordinators,
+            ByteLimits limits,
             TopicSettings settings) {
         this.name = name;
         this.machine =
@@ -97,7 +98,7 @@ public final class PartitionReplica implements ReplicaListener {
         this.space = context.disk().space();
         this.transactions = new PartitionTransactions(this, coordinators);
         this.appends = new PartitionAppends(
-                context.loop(), context.time(), space, context.budget(), context.features(), this, settings);
+                context.loop(), context.time(), space, limits, context.budget(), context.features(), this, settings);
         this.reads = new PartitionReads(context.loop(), context.disk(), context.locator(), this);
         this.trimmer = new LogTrimmer(
                 context.self(),

@@ -18,6 +18,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Topology;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.group.GroupGauge;
+import io.quorate.node.replication.group.NamespaceGauge;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.server.metrics.CountedBucket.Call;
 import io.quorate.raft.FollowerCause;
@@ -35,6 +36,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Keeps the counters and histograms of a node. They are updated per batch, flush or event, never per record. Labels
@@ -51,6 +53,7 @@ public final class NodeMetrics implements ReplicaObserver {
     private final PrometheusRegistry registry = new PrometheusRegistry();
     private final ViewMetrics gauges;
     private final TopicMetrics topics = new TopicMetrics();
+    private final NamespaceMetrics namespaces = new NamespaceMetrics();
 
     private final CounterDataPoint appended;
     private final CounterDataPoint duplicates;
@@ -267,9 +270,14 @@ public final class NodeMetrics implements ReplicaObserver {
     public OwnView prepareScrape(NodeApi node) {
         OwnView view = node.ownView(TopicMetrics.MAX_TOPICS);
         Optional<Topology> topology = node.topology();
-        topics.update(view.firstTopics(), view.cluster().localGroups(), groupId -> topology.map(
-                        known -> known.logBytes(groupId))
-                .orElse(OptionalLong.empty()));
+        UnaryOperator<String> prefixOf =
+                name -> topology.map(known -> known.prefixOf(name)).orElse("");
+        namespaces.forget(prefix -> !prefixOf.apply(prefix).equals(prefix));
+        topics.update(
+                view.firstTopics(),
+                view.cluster().localGroups(),
+                groupId -> topology.map(known -> known.logBytes(groupId)).orElse(OptionalLong.empty()),
+                (topic, appended, read) -> namespaces.onTraffic(prefixOf.apply(topic), appended, read));
         return view;
     }
 
@@ -280,6 +288,7 @@ public final class NodeMetrics implements ReplicaObserver {
         RuntimeMetrics.scrape().forEach(all::add);
         all.addAll(gauges.of(view));
         all.addAll(topics.scrape());
+        all.addAll(namespaces.scrape());
         all.addAll(GroupMetrics.of(consumerGroups));
         all.add(GroupMetrics.ofLimits(groupLimits));
         return new MetricSnapshots(all);
@@ -413,5 +422,10 @@ public final class NodeMetrics implements ReplicaObserver {
     @Override
     public void onLimitsMeasured(Map<String, Double> ratios) {
         groupLimits = ratios;
+    }
+
+    @Override
+    public void onNamespacesMeasured(List<NamespaceGauge> gauges) {
+        namespaces.onMeasured(gauges);
     }
 }

@@ -36,6 +36,11 @@ final class TopicMetrics {
     /** Without a scraper, the counts of deleted topics would pile up. No node has this many replicas at once. */
     private static final int MAX_UNSCRAPED_GROUPS = 1 << 16;
 
+    /** Gets the traffic of each replica since the last update. */
+    interface TrafficSink {
+        void add(String topic, long appendedBytes, long readBytes);
+    }
+
     private static final class Traffic {
         long appendedRecords;
         long appendedBytes;
@@ -89,13 +94,15 @@ final class TopicMetrics {
     }
 
     /** A counter goes on from its label's last value. So it never falls when a topic moves in or out of {@link #OTHER}. */
-    void update(List<String> topics, List<GroupView> replicas, LongFunction<OptionalLong> logBytes) {
+    void update(List<String> topics, List<GroupView> replicas, LongFunction<OptionalLong> logBytes, TrafficSink sink) {
         Set<String> named = topics.stream().limit(MAX_TOPICS).collect(toSet());
         Map<String, Figures> next = new HashMap<>();
         for (GroupView group : replicas) {
             if (!TopicName.isInternal(group.topic())) {
                 Figures topic = next.computeIfAbsent(named.contains(group.topic()) ? group.topic() : OTHER, this::goOn);
-                topic.traffic.add(requireNonNullElse(unscraped.get(group.groupId()), NO_TRAFFIC));
+                Traffic recent = requireNonNullElse(unscraped.get(group.groupId()), NO_TRAFFIC);
+                topic.traffic.add(recent);
+                sink.add(group.topic(), recent.appendedBytes, recent.readBytes);
                 if (group.role() == ReplicaRole.LEADER) {
                     topic.led++;
                     topic.highWatermarks += group.highWatermark();

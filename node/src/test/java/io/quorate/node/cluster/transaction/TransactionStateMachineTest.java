@@ -13,6 +13,7 @@ import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TransactionSettings;
+import io.quorate.node.cluster.namespace.CopiedLimits;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
@@ -20,6 +21,8 @@ import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
@@ -191,5 +194,23 @@ class TransactionStateMachineTest {
                                 .parseHex(
                                         "0a3a0a01741201751a04080710012202080728e0d403380540e8074a100a0408071001100518e80720012a0105520d0a020807100218e80720013001")),
                 machine.freeze().encode());
+    }
+
+    @Test
+    @DisplayName("leaves a quarter of its names and partitions to other namespaces, however many users a team has")
+    void namespaces() {
+        init("first", "shop.0");
+        apply(TransactionStateMachine.copyOf(new CopiedLimits(new TreeMap<>(Map.of("shop.", Map.of())))).toBuilder());
+
+        assertEquals(
+                5,
+                IntStream.range(1, 8)
+                        .filter(number -> init("u" + number, "shop." + number) instanceof Result.Ok)
+                        .count());
+        assertTrue(enlist("shop.0", 50) instanceof Result.Ok);
+        assertTrue(enlist("shop.1", 25) instanceof Result.Ok);
+        assertTrue(enlist("shop.2", 1) instanceof Result.Refused);
+        assertTrue(init("modest", "other") instanceof Result.Ok);
+        assertTrue(enlist("other", 12) instanceof Result.Ok);
     }
 }

@@ -135,6 +135,7 @@ class PartitionReadsTest {
                 log -> new RaftCore(RAFT, SELF, log.membershipHistory(members), store.recovered(), new Prng(1)),
                 PartitionLog::new,
                 new NoCoordinators(),
+                ByteLimits.NONE,
                 TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1000L));
     }
 

@@ -67,7 +67,8 @@ class TopicMetricsTest {
         metrics.update(
                 List.of("log", "table"),
                 List.of(led.withCompaction(WAITING), followed.withCompaction(WAITING), plain),
-                group -> OptionalLong.of(1));
+                group -> OptionalLong.of(1),
+                (topic, appended, read) -> {});
 
         Map<String, List<Double>> gauges = gauges();
         assertEquals(
@@ -92,7 +93,8 @@ class TopicMetricsTest {
                         withTransactions(1, ReplicaRole.LEADER, 3_000),
                         withTransactions(2, ReplicaRole.FOLLOWER, 9_000),
                         new GroupView(9, "log", 0, ReplicaRole.LEADER, 1, 1, 0, 0, 0, List.of(1), "")),
-                group -> OptionalLong.of(1));
+                group -> OptionalLong.of(1),
+                (topic, appended, read) -> {});
 
         assertEquals(List.of(0.0, 4.0), gauges().get("quorate_topic_open_transactions"));
         assertEquals(List.of(0.0, 7.0), gauges().get("quorate_topic_oldest_transaction_seconds"));
@@ -116,7 +118,11 @@ class TopicMetricsTest {
                 .mapToObj(id -> new GroupView(id, name(id), 0, ReplicaRole.LEADER, 1, 1, 0, 0, 0, List.of(1), "")
                         .withCompaction(WAITING))
                 .toList();
-        metrics.update(replicas.stream().map(GroupView::topic).toList(), replicas, group -> OptionalLong.of(1));
+        metrics.update(
+                replicas.stream().map(GroupView::topic).toList(),
+                replicas,
+                group -> OptionalLong.of(1),
+                (topic, appended, read) -> {});
         return ((CounterSnapshot) metrics.scrape().get(0))
                 .getDataPoints().stream()
                         .collect(toMap(point -> point.getLabels().get("topic"), point -> point.getValue()));

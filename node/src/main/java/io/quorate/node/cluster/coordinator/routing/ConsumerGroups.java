@@ -11,6 +11,7 @@ import io.quorate.node.cluster.coordinator.GroupReports;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
+import io.quorate.node.cluster.coordinator.runtime.NamespaceLink;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.transaction.StagedOffsets;
 import io.quorate.node.feature.Feature;
@@ -41,10 +42,15 @@ public final class ConsumerGroups implements StagedOffsets {
             Questions questions,
             KnownBreaks breaks,
             TransactionCoordinators transactions,
+            NamespaceLink namespaces,
             NodeWarnings warnings) {
         TopicCatalog catalog = new TopicCatalog(metadata::registry);
         runtime = CoordinatorRuntime.of(
-                new GroupCoordinatorType(node, settings, catalog, transactions), metadata, replicas, questions);
+                new GroupCoordinatorType(node, settings, catalog, transactions),
+                metadata,
+                replicas,
+                questions,
+                namespaces);
         new LocalLeaders(runtime, replicas, catalog).register(questions);
         OffsetFinder finder = new OffsetFinder(node.loop(), node.locator(), catalog, questions);
         survey = new LagSurvey(node.loop(), runtime, catalog, finder, node.observer(), node.time()::millis);

@@ -34,10 +34,15 @@ final class CoordinatorReplica<M extends StateMachine, C, E, S extends Coordinat
     private final M machine;
     private final Replica replica;
     private final Proposals<List<Result<E>>> proposals;
+    private final NamespaceLink link;
     private final Runnable onStopping;
 
     private Optional<Term<C, E, S>> led = Optional.empty();
     private boolean trimming;
+    private boolean isCopying;
+
+    /** The sum of the counts at the last report. */
+    private long counted;
 
     /** @param cores creates a core from the recovered log */
     CoordinatorReplica(
@@ -46,8 +51,10 @@ final class CoordinatorReplica<M extends StateMachine, C, E, S extends Coordinat
             GroupLog log,
             Function<GroupLog, RaftCore> cores,
             CoordinatorType<M, C, E, S> type,
+            NamespaceLink link,
             Runnable onStopping) {
         this.type = type;
+        this.link = link;
         this.onStopping = onStopping;
         this.machine = type.newMachine(this::onResults);
         log.state().ifPresent(machine::restore);
@@ -92,8 +99,40 @@ final class CoordinatorReplica<M extends StateMachine, C, E, S extends Coordinat
             CommandLog<C, E> log = new CommandLog<>(replica, proposals, type, machine);
             S service = type.begin(replica, machine, log);
             led = Optional.of(new Term<>(log, service));
+            copyLimits();
+            reportCounts();
             service.onRegistryChanged();
         }
+    }
+
+    private void copyLimits() {
+        if (led.isPresent() && !isCopying) {
+            CommandLog<C, E> log = led.get().log();
+            link.namespaces()
+                    .flatMap(present -> type.copyOfLimits(machine, present))
+                    .ifPresent(copy -> {
+                        isCopying = true;
+                        // The registry may have changed meanwhile. After a refusal, housekeeping tries again.
+                        log.submit(copy, result -> {
+                            isCopying = false;
+                            if (result instanceof Result.Ok) {
+                                copyLimits();
+                                reportCounts();
+                            }
+                        });
+                    });
+        }
+    }
+
+    private long sumOfCounts() {
+        return type.holdings(machine).stream()
+                .mapToLong(held -> held.getValue().total())
+                .sum();
+    }
+
+    private void reportCounts() {
+        counted = sumOfCounts();
+        link.onCounted(replica.name().groupId(), () -> led.isPresent() ? type.holdings(machine) : List.of());
     }
 
     private void end() {
@@ -108,6 +147,7 @@ final class CoordinatorReplica<M extends StateMachine, C, E, S extends Coordinat
     void onRegistryChanged() {
         replica.run(() -> {
             beginIfReady();
+            copyLimits();
             led.ifPresent(term -> term.service().onRegistryChanged());
         });
     }
@@ -122,6 +162,7 @@ final class CoordinatorReplica<M extends StateMachine, C, E, S extends Coordinat
     public void housekeep() {
         replica.housekeep();
         replica.run(() -> {
+            copyLimits();
             led.ifPresent(term -> term.service().housekeep());
             trim();
         });
@@ -158,6 +199,9 @@ final class CoordinatorReplica<M extends StateMachine, C, E, S extends Coordinat
 
     @Override
     public void onApplied(long appliedIndex) {
+        if (led.isPresent() && sumOfCounts() != counted) {
+            reportCounts();
+        }
         led.ifPresent(term -> term.log().answer(term.service()::onApplied));
         beginIfReady();
     }

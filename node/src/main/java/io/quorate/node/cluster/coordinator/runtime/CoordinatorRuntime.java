@@ -68,11 +68,15 @@ public final class CoordinatorRuntime<S extends CoordinatorType.Service<?, ?>> {
 
     /** Lets this node host the coordinators. They do nothing until a key is used. */
     public static <M extends StateMachine, C, E, S extends CoordinatorType.Service<C, E>> CoordinatorRuntime<S> of(
-            CoordinatorType<M, C, E, S> type, MetadataService metadata, LocalReplicas replicas, Questions questions) {
+            CoordinatorType<M, C, E, S> type,
+            MetadataService metadata,
+            LocalReplicas replicas,
+            Questions questions,
+            NamespaceLink link) {
         CoordinatorRuntime<S> runtime = new CoordinatorRuntime<>(type.topic(), replicas.context(), metadata, questions);
         replicas.register(type.topic().row(), (name, log, cores) -> {
             CoordinatorReplica<M, C, E, S> replica = new CoordinatorReplica<>(
-                    replicas.context(), name, log, cores, type, () -> runtime.local.remove(name.partition()));
+                    replicas.context(), name, log, cores, type, link, () -> runtime.local.remove(name.partition()));
             runtime.local.put(name.partition(), new Local<>(replica::service, replica::onRegistryChanged));
             return replica;
         });

@@ -3,6 +3,9 @@ package io.quorate.node.cluster.coordinator.runtime;
 
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.NamespaceTable;
+import io.quorate.node.cluster.namespace.PrefixCounts;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.replica.Replica;
@@ -10,6 +13,8 @@ import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.Payload;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
@@ -59,6 +64,16 @@ public interface CoordinatorType<M extends StateMachine, C, E, S extends Coordin
 
     /** Joins encoded commands to the payload of one entry. */
     Payload entry(M machine, List<Payload> commands);
+
+    /** Returns the command that copies the limits of these namespaces into the state; empty if the state has them. */
+    default Optional<C> copyOfLimits(M machine, NamespaceTable namespaces) {
+        return Optional.empty();
+    }
+
+    /** Returns the live counts of all that a namespace can limit here. */
+    default List<Map.Entry<Limit, PrefixCounts>> holdings(M machine) {
+        return List.of();
+    }
 
     /** Whether a leader with this state may serve. Asked again after each entry, and when the registry has changed. */
     default boolean isReady(M machine) {

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.coordinator.state;
 import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.OpenTransaction;
+import io.quorate.node.cluster.namespace.CopiedLimits;
 import io.quorate.node.replication.transaction.TransactionEnd;
 import io.quorate.raft.log.Payload;
 import java.util.List;
@@ -36,7 +37,8 @@ public sealed interface Command {
         SUBSCRIBE,
         STAGE,
         END,
-        REWIND_STAGED
+        REWIND_STAGED,
+        COPY_LIMITS
     }
 
     Kind kind();
@@ -87,7 +89,20 @@ public sealed interface Command {
         }
     }
 
-    /** Drops the groups that the leader does not have, and sets the highest generation of a deleted group. */
+    /** Replaces the prefixes and limits of the namespaces. It deletes nothing. */
+    record CopyLimits(CopiedLimits limits) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.COPY_LIMITS;
+        }
+
+        @Override
+        public String group() {
+            return "";
+        }
+    }
+
+    /** Drops the groups that the leader does not have and all limits, and sets the highest generation of a deleted group. */
     record Retain(List<String> groups, long retiredGeneration) implements Command {
         @Override
         public Kind kind() {

@@ -3,6 +3,7 @@ package io.quorate.node.cluster.coordinator.state;
 
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.cluster.coordinator.state.Usage.Capacity;
+import io.quorate.node.cluster.namespace.CopiedLimits;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.transaction.MarkerCodec;
@@ -50,6 +51,7 @@ public final class CommandCodec {
     private static final int STAGE = 23;
     private static final int END = 24;
     private static final int REWIND_STAGED = 25;
+    private static final int COPY_LIMITS = 26;
 
     record Batch(boolean isWide, Capacity capacity, boolean isTimeSure, List<Command> commands) {}
 
@@ -116,6 +118,7 @@ public final class CommandCodec {
             }
             case END -> MarkerCodec.write(out.number(END), ((Command.End) command).end());
             case REWIND_STAGED -> writeOffsets(out.number(REWIND_STAGED), ((Command.RewindStaged) command).breaks());
+            case COPY_LIMITS -> ((Command.CopyLimits) command).limits().write(out.number(COPY_LIMITS));
             case RETAIN -> {
                 Command.Retain retain = (Command.Retain) command;
                 yield out.number(RETAIN).list(retain.groups(), out::text).number(retain.retiredGeneration());
@@ -197,6 +200,7 @@ public final class CommandCodec {
             case STAGE -> new Command.Stage(MarkerCodec.readOpen(in), readCommand(group, in));
             case END -> new Command.End(MarkerCodec.readEnd(in));
             case REWIND_STAGED -> new Command.RewindStaged(group, readOffsets(in));
+            case COPY_LIMITS -> new Command.CopyLimits(CopiedLimits.read(in));
             case RETAIN -> new Command.Retain(in.list(in::text), in.number());
             case LEAVE -> new Command.Leave(group, in.text(), in.number(), in.constant(Command.Cause.values()));
             case ASSIGN ->

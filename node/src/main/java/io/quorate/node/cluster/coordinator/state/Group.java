@@ -5,6 +5,7 @@ import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.GroupOffsets.Committed;
 import io.quorate.node.api.OffsetApi;
 import io.quorate.node.api.OpenTransaction;
+import io.quorate.node.cluster.coordinator.state.Usage.Limit;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -67,6 +68,9 @@ public final class Group {
     private final OffsetTable offsets = new OffsetTable();
     private final SortedMap<Long, List<Staged>> staged = new TreeMap<>();
 
+    /** That of the namespace for which the group counts. */
+    private String prefix;
+
     Kind kind = Kind.MANAGED;
     Round round = Round.NONE;
     long generation;
@@ -76,6 +80,7 @@ public final class Group {
         this.name = name;
         this.generation = generation;
         this.usage = usage;
+        this.prefix = usage.copied.prefixOf(name);
     }
 
     public String name() {
@@ -144,11 +149,15 @@ public final class Group {
     }
 
     /** Returns the group's share in {@link Usage#of}. */
-    public long uses(Usage.Limit limit) {
+    public long uses(Limit limit) {
         return switch (limit) {
             case GROUPS -> 1;
             case MEMBERS -> members.size();
-            case OFFSETS -> offsets.size();
+            case OFFSETS ->
+                offsets.size()
+                        + staged.keySet().stream()
+                                .filter(partition -> !offsets.containsKey(partition))
+                                .count();
             case PENDING_OFFSETS -> staged.size();
             case OWNED_PARTITIONS -> owners.size();
             case TEXT ->
@@ -193,33 +202,49 @@ public final class Group {
         return usage;
     }
 
+    void count(Limit limit, long more) {
+        usage.holdings(limit).add(prefix, more);
+    }
+
+    /** Moves all that the group uses to the namespace that covers it now. */
+    void followNamespace() {
+        String covering = usage.copied.prefixOf(name);
+        if (!covering.equals(prefix)) {
+            for (Limit limit : Limit.values()) {
+                count(limit, -uses(limit));
+                usage.holdings(limit).add(covering, uses(limit));
+            }
+            prefix = covering;
+        }
+    }
+
     void put(Member member) {
         Member before = members.put(member.id(), member);
-        usage.members += before == null ? 1 : 0;
-        usage.textBytes += member.textBytes() - (before == null ? 0 : before.textBytes());
+        count(Limit.MEMBERS, before == null ? 1 : 0);
+        count(Limit.TEXT, member.textBytes() - (before == null ? 0 : before.textBytes()));
     }
 
     void remove(Member member) {
         members.remove(member.id());
         Round.Seat seat = seats.remove(member.id());
-        usage.members--;
-        usage.textBytes -= member.textBytes() + (seat == null ? 0 : seat.textBytes());
+        count(Limit.MEMBERS, -1);
+        count(Limit.TEXT, -(member.textBytes() + (seat == null ? 0 : seat.textBytes())));
     }
 
     void put(String member, Round.Seat seat) {
         Round.Seat before = seats.put(member, seat);
-        usage.textBytes += seat.textBytes() - (before == null ? 0 : before.textBytes());
+        count(Limit.TEXT, seat.textBytes() - (before == null ? 0 : before.textBytes()));
     }
 
     void put(long partition, Ownership owner) {
         if (owners.put(partition, owner) == null) {
-            usage.owners++;
+            count(Limit.OWNED_PARTITIONS, 1);
         }
     }
 
     void free(long partition) {
         if (owners.remove(partition) != null) {
-            usage.owners--;
+            count(Limit.OWNED_PARTITIONS, -1);
         }
     }
 
@@ -242,9 +267,9 @@ public final class Group {
         countOffsets(1);
     }
 
-    private void countOffsets(int sign) {
-        usage.offsets += sign * offsets.size();
-        usage.textBytes += sign * offsets.textBytes();
+    private void countOffsets(long sign) {
+        count(Limit.OFFSETS, sign * offsets.size());
+        count(Limit.TEXT, sign * offsets.textBytes());
     }
 
     /** A staged offset reserves the room of a committed one, so the end of its transaction always fits. */
@@ -277,10 +302,10 @@ public final class Group {
 
     /** Counts the staged offsets of a partition, and the room that they reserve. */
     private void count(long partition, int sign) {
-        usage.staged += staged.containsKey(partition) ? sign : 0;
-        usage.offsets += staged.containsKey(partition) && !offsets.containsKey(partition) ? sign : 0;
+        count(Limit.PENDING_OFFSETS, staged.containsKey(partition) ? sign : 0);
+        count(Limit.OFFSETS, staged.containsKey(partition) && !offsets.containsKey(partition) ? sign : 0);
         for (Staged each : stagedIn(partition)) {
-            usage.textBytes += sign * each.textBytes();
+            count(Limit.TEXT, sign * each.textBytes());
         }
     }
 

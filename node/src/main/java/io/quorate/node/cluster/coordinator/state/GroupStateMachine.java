@@ -4,6 +4,7 @@ package io.quorate.node.cluster.coordinator.state;
 import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.namespace.CopiedLimits;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
@@ -84,6 +85,9 @@ public final class GroupStateMachine implements StateMachine {
     public List<Command> restatement() {
         List<Command> commands = new ArrayList<>();
         commands.add(new Command.Retain(List.copyOf(groups.keySet()), retiredGeneration));
+        if (!usage.copied.isEmpty()) {
+            commands.add(new Command.CopyLimits(usage.copied));
+        }
         groups.forEach((name, group) -> {
             Payload rest = SnapshotCodec.encodeGroup(group, isWide());
             while (isWide() && rest.size() > PART_BYTES) {
@@ -120,6 +124,8 @@ public final class GroupStateMachine implements StateMachine {
         } else if (command instanceof Command.RestatePart part) {
             parts.add(part.bytes());
             return APPLIED;
+        } else if (command instanceof Command.CopyLimits copy) {
+            return copy(copy.limits());
         } else if (command instanceof Command.End end) {
             return end(end, isTimeSure ? timeMillis : 0);
         }
@@ -159,6 +165,12 @@ public final class GroupStateMachine implements StateMachine {
         surplus.forEach(name -> group(name).ifPresent(this::drop));
         retiredGeneration = retain.retiredGeneration();
         parts.clear();
+        return copy(CopiedLimits.NONE);
+    }
+
+    private Result<Effect> copy(CopiedLimits limits) {
+        usage.copied = limits;
+        groups.values().forEach(Group::followNamespace);
         return APPLIED;
     }
 
@@ -208,6 +220,7 @@ public final class GroupStateMachine implements StateMachine {
                             TOUCH,
                             END,
                             REWIND_STAGED,
+                            COPY_LIMITS,
                             CLASSIC_BEGIN,
                             CLASSIC_SYNC -> false;
                 };
@@ -252,7 +265,7 @@ public final class GroupStateMachine implements StateMachine {
             }
             // A Touch changes only the time of use.
             case TOUCH -> Effect.unchanged(group);
-            case RETAIN, RESTATE, RESTATE_PART, END ->
+            case RETAIN, RESTATE, RESTATE_PART, END, COPY_LIMITS ->
                 throw new IllegalStateException(command.kind() + " needs no group");
         };
     }
@@ -298,12 +311,12 @@ public final class GroupStateMachine implements StateMachine {
     private void drop(Group group) {
         group.clear();
         groups.remove(group.name());
-        usage.groups = groups.size();
+        group.count(Usage.Limit.GROUPS, -1);
     }
 
     private void add(Group group) {
         groups.put(group.name(), group);
-        usage.groups = groups.size();
+        group.count(Usage.Limit.GROUPS, 1);
     }
 
     @Override
@@ -322,7 +335,8 @@ public final class GroupStateMachine implements StateMachine {
                 isWide(),
                 retiredGeneration,
                 groups.values().stream().map(Group::copy).toList(),
-                List.copyOf(parts));
+                List.copyOf(parts),
+                usage.copied);
         return () -> SnapshotCodec.encode(state);
     }
 
@@ -336,5 +350,6 @@ public final class GroupStateMachine implements StateMachine {
         parts.clear();
         parts.addAll(state.parts());
         state.groups().forEach(this::add);
+        copy(state.limits());
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.node.cluster.coordinator.state;
 
 import io.quorate.node.api.GroupDescription.Kind;
 import io.quorate.node.cluster.coordinator.state.Group.Ownership;
+import io.quorate.node.cluster.namespace.CopiedLimits;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.transaction.MarkerCodec;
@@ -22,27 +23,35 @@ final class SnapshotCodec {
 
     /** Version 2 with staged offsets. Only a state that has some is written in it. */
     private static final int STAGED_VERSION = 3;
+
+    /** Version 3 with the limits of namespaces at the end. Only a state that has some is written in it. */
+    private static final int LIMITS_VERSION = 4;
     /**
      * @param isWide whether the version is 2 or higher, which has further fields
      * @param parts the first bytes of a restatement that has not ended
      */
-    record State(boolean isWide, long retiredGeneration, List<Group> groups, List<Payload> parts) {}
+    record State(
+            boolean isWide, long retiredGeneration, List<Group> groups, List<Payload> parts, CopiedLimits limits) {}
 
     private SnapshotCodec() {}
 
     static Payload encode(State state) {
-        boolean hasStaged =
-                state.groups().stream().anyMatch(group -> !group.staged().isEmpty());
+        boolean hasLimits = !state.limits().isEmpty();
+        boolean hasStaged = hasLimits
+                || state.groups().stream().anyMatch(group -> !group.staged().isEmpty());
         FieldWriter out = hasStaged
-                ? new FieldWriter().number(STAGED_VERSION)
+                ? new FieldWriter().number(hasLimits ? LIMITS_VERSION : STAGED_VERSION)
                 : CommandCodec.writeVersion(new FieldWriter(), state.isWide());
         out.number(state.retiredGeneration())
                 .list(state.groups(), group -> write(out, group, state.isWide(), hasStaged));
-        return (state.isWide() ? out.list(state.parts(), out::bytes) : out).toPayload();
+        if (state.isWide()) {
+            out.list(state.parts(), out::bytes);
+        }
+        return (hasLimits ? state.limits().write(out) : out).toPayload();
     }
 
     static Payload encodeGroup(Group group, boolean isWide) {
-        return encode(new State(isWide, 0, List.of(group), List.of()));
+        return encode(new State(isWide, 0, List.of(group), List.of(), CopiedLimits.NONE));
     }
 
     private static void write(FieldWriter out, Group group, boolean isWide, boolean hasStaged) {
@@ -85,13 +94,14 @@ final class SnapshotCodec {
     static State decode(Payload snapshot, Usage usage) {
         FieldReader in = new FieldReader(snapshot, "the snapshot of a coordinator");
         long version = in.number();
-        boolean hasStaged = version == STAGED_VERSION;
+        boolean hasStaged = version == STAGED_VERSION || version == LIMITS_VERSION;
         boolean isWide = hasStaged || CommandCodec.isWide(in, version);
         State state = new State(
                 isWide,
                 in.number(),
                 in.list(() -> readGroup(in, usage, isWide, hasStaged)),
-                isWide ? in.list(in::bytes) : List.of());
+                isWide ? in.list(in::bytes) : List.of(),
+                version == LIMITS_VERSION ? CopiedLimits.read(in) : CopiedLimits.NONE);
         in.expectEnd();
         return state;
     }

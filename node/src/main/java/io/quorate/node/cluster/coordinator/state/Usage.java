@@ -2,13 +2,19 @@
 package io.quorate.node.cluster.coordinator.state;
 
 import io.quorate.node.api.Refusal;
+import io.quorate.node.cluster.namespace.CopiedLimits;
+import io.quorate.node.cluster.namespace.PrefixCounts;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
  * Counts the contents of one coordinator partition against its limits. The state machine checks the limits, so they must
- * be the same on all replicas: an entry brings its {@link Capacity}, and a change of the others needs a feature level.
+ * be the same on all replicas: an entry brings its {@link Capacity}, a command brings those of the
+ * namespaces, and a change of the others needs a feature level.
  */
 public final class Usage {
     public enum Limit {
@@ -27,6 +33,14 @@ public final class Usage {
 
         public String things() {
             return things;
+        }
+
+        private Optional<io.quorate.node.cluster.namespace.Limit> ofNamespace() {
+            return switch (this) {
+                case GROUPS -> Optional.of(io.quorate.node.cluster.namespace.Limit.GROUPS);
+                case OFFSETS -> Optional.of(io.quorate.node.cluster.namespace.Limit.OFFSETS);
+                default -> Optional.empty();
+            };
         }
     }
 
@@ -62,14 +76,15 @@ public final class Usage {
     /** The names of the groups that have staged offsets. */
     final SortedSet<String> staging = new TreeSet<>();
 
-    int groups;
-    int members;
-    int offsets;
-    int staged;
-    int owners;
-    long textBytes;
+    CopiedLimits copied = CopiedLimits.NONE;
 
-    Usage() {}
+    private final Map<Limit, PrefixCounts> held = new EnumMap<>(Limit.class);
+
+    Usage() {
+        for (Limit limit : Limit.values()) {
+            held.put(limit, new PrefixCounts());
+        }
+    }
 
     /** Returns a bound for the size of a text, in memory and as UTF-8. */
     public static long bytesOf(String text) {
@@ -84,14 +99,16 @@ public final class Usage {
     }
 
     public long of(Limit limit) {
-        return switch (limit) {
-            case GROUPS -> groups;
-            case MEMBERS -> members;
-            case OFFSETS -> offsets;
-            case PENDING_OFFSETS -> staged;
-            case OWNED_PARTITIONS -> owners;
-            case TEXT -> textBytes;
-        };
+        return holdings(limit).total();
+    }
+
+    /** Returns the live counts, for reading. */
+    public PrefixCounts holdings(Limit limit) {
+        return Objects.requireNonNull(held.get(limit));
+    }
+
+    public CopiedLimits copied() {
+        return copied;
     }
 
     public int max(Limit limit, Capacity within) {
@@ -128,6 +145,18 @@ public final class Usage {
     Optional<Refusal> whyNo(Limit limit, String group, long more) {
         long wanted = of(limit) + more;
         int max = max(limit, capacity);
-        return wanted > max ? Optional.of(GroupRefusals.limit(group, limit.things(), wanted, max)) : Optional.empty();
+        return wanted > max
+                ? Optional.of(GroupRefusals.limit(group, limit.things(), wanted, max))
+                : whyNotInNamespace(limit, copied.prefixOf(group), more, max)
+                        .map(refusal -> refusal.with("group", group));
+    }
+
+    private Optional<Refusal> whyNotInNamespace(Limit limit, String prefix, long more, int max) {
+        // The leader shares the owners when it plans. A refusal here would leave a partition unread in a rebalance.
+        return limit == Limit.OWNED_PARTITIONS
+                ? Optional.empty()
+                : limit.ofNamespace()
+                        .flatMap(own -> copied.whyOverLimit(prefix, own, holdings(limit), more))
+                        .or(() -> copied.whyOverShare(prefix, limit.things(), max, holdings(limit), more));
     }
 }

@@ -9,6 +9,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.namespace.Holdings;
+import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.AuditEvent;
@@ -22,6 +23,7 @@ import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -44,6 +46,7 @@ public final class LocalSecurity implements Security {
     /** Null until the node is admitted. */
     private @Nullable SecurityDuties duties;
 
+    private Function<String, Map<Limit, Long>> measured = prefix -> Map.of();
     private List<String> loggedWarnings = List.of();
 
     public LocalSecurity(NodeId self, GuardedLoop loop, SecuritySetup setup) {
@@ -73,6 +76,11 @@ public final class LocalSecurity implements Security {
                 new AuditLog(node, metadata, questions, openAudit, prng),
                 () -> listeners.forEach(LocalSecurity::callOut));
         return duties;
+    }
+
+    /** @param amounts returns by prefix those that the registry does not know */
+    public void measureWith(Function<String, Map<Limit, Long>> amounts) {
+        measured = amounts;
     }
 
     @Override
@@ -139,7 +147,9 @@ public final class LocalSecurity implements Security {
 
     @Override
     public SortedMap<String, Holdings> holdings() {
-        return duties == null ? new TreeMap<>() : duties.holdings();
+        SortedMap<String, Holdings> all = duties == null ? new TreeMap<>() : duties.holdings();
+        all.replaceAll((prefix, held) -> held.with(measured.apply(prefix)));
+        return all;
     }
 
     @Override

@@ -133,7 +133,9 @@ class StagingRulesTest {
         full.accepts(end(2, true));
 
         Usage usage = full.group().usage();
-        assertEquals(List.of(SMALL.offsets(), 0L), List.of(usage.offsets, usage.textBytes));
+        assertEquals(
+                List.of((long) SMALL.offsets(), 0L),
+                List.of(usage.of(Usage.Limit.OFFSETS), usage.of(Usage.Limit.TEXT)));
     }
 
     @Test
@@ -185,7 +187,9 @@ class StagingRulesTest {
         state.restatement().forEach(other::accepts);
 
         assertEquals(state.snapshot(), other.snapshot());
-        assertEquals(state.group().usage().textBytes, other.group().usage().textBytes);
+        assertEquals(
+                state.group().usage().of(Usage.Limit.TEXT),
+                other.group().usage().of(Usage.Limit.TEXT));
     }
 
     @Test

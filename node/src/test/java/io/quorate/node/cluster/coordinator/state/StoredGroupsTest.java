@@ -139,12 +139,12 @@ class StoredGroupsTest {
                 HexFormat.of().formatHex(CommandCodec.encode(join).toByteArray()));
         state.widen().accepts(new Command.Subscribe(GROUP, profile("a", ""), Subscription.NONE, 0));
         state.accepts(new Command.Subscribe(GROUP, profile("a", ""), wishes, 2));
-        long textBytes = state.group().usage().textBytes;
+        long textBytes = state.group().usage().of(Usage.Limit.TEXT);
 
         state.restore(state.snapshot());
 
         assertEquals(Optional.of(wishes), state.group().members().get("a").subscription());
-        assertEquals(textBytes, state.group().usage().textBytes);
+        assertEquals(textBytes, state.group().usage().of(Usage.Limit.TEXT));
     }
 
     @Test
@@ -208,7 +208,11 @@ class StoredGroupsTest {
         other.apply(entryOf(state.restatement()));
 
         assertEquals(state.snapshot(), other.snapshot());
-        assertEquals(state.group().usage().members, other.group().usage().members);
-        assertEquals(state.group().usage().textBytes, other.group().usage().textBytes);
+        assertEquals(
+                state.group().usage().of(Usage.Limit.MEMBERS),
+                other.group().usage().of(Usage.Limit.MEMBERS));
+        assertEquals(
+                state.group().usage().of(Usage.Limit.TEXT),
+                other.group().usage().of(Usage.Limit.TEXT));
     }
 }

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.usage;
+
+import io.quorate.internal.v1.NamespaceUsage;
+import io.quorate.internal.v1.UsageReport;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.ask.Questions;
+import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.Namespace;
+import io.quorate.node.cluster.namespace.NamespaceCodec;
+import io.quorate.node.cluster.namespace.PrefixCounts;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.hosting.ReplicaFacts;
+import io.quorate.node.seam.Clock;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Sums the reports of the nodes on the registry's leader, and commits which limits are reached. A partition without a leader
+ * keeps its last figure. Event loop only.
+ */
+final class UsageLedger {
+    private static final List<Limit> MEASURED =
+            List.of(Limit.STORED_BYTES, Limit.GROUPS, Limit.OFFSETS, Limit.TRANSACTIONAL_IDS);
+
+    /** A new leader waits this long for the partitions that have not reported. It then counts them as empty. */
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final Clock clock;
+    private final MetadataService metadata;
+    private final UsageWatch watch;
+
+    // The last figures, by group id.
+    private final Map<Long, Long> logBytes = new LinkedHashMap<>();
+    private final Map<Long, NamespaceUsage> coordinators = new LinkedHashMap<>();
+
+    private final Map<Limit, PrefixCounts> totals = new EnumMap<>(Limit.class);
+
+    /** The prefixes whose change is on its way into the registry. */
+    private final Set<String> changing = new TreeSet<>();
+
+    /** The term in which the figures were gathered; 0 if there are none. */
+    private long term;
+
+    private long sinceNanos;
+
+    /** Until then the totals may be too low. They can show that a limit is reached, but not that there is room again. */
+    private boolean isComplete;
+
+    private boolean isDiskLow;
+
+    UsageLedger(Clock clock, MetadataService metadata, UsageWatch watch) {
+        this.clock = clock;
+        this.metadata = metadata;
+        this.watch = watch;
+    }
+
+    /** Drops the figures of an earlier term. */
+    private boolean isInCharge() {
+        long led = metadata.registry().access().namespaces().all().isEmpty()
+                ? 0
+                : metadata.facts()
+                        .filter(ReplicaFacts::isReadyLeader)
+                        .map(facts -> facts.raft().term())
+                        .orElse(0L);
+        if (led != term) {
+            term = led;
+            sinceNanos = clock.nanoTime();
+            isComplete = false;
+            logBytes.clear();
+            coordinators.clear();
+            totals.clear();
+            watch.clear();
+        }
+        return led != 0;
+    }
+
+    Result<NamespaceUsage> take(UsageReport report) {
+        if (!isInCharge()) {
+            return Questions.noLeader(GroupName.METADATA);
+        }
+        MetadataStateMachine registry = metadata.registry();
+        Set<String> touched = new TreeSet<>();
+        report.getLogBytesMap()
+                .forEach((groupId, bytes) -> registry.nameOf(groupId).ifPresent(name -> {
+                    String prefix = registry.access().namespaces().prefixOf(name.topic());
+                    long more = bytes - Objects.requireNonNullElse(logBytes.put(groupId, bytes), 0L);
+                    total(Limit.STORED_BYTES)
+                            .add(
+                                    prefix,
+                                    more
+                                            * registry.partition(groupId)
+                                                    .orElseThrow()
+                                                    .replicas()
+                                                    .size());
+                    touched.add(prefix);
+                }));
+        report.getCoordinatorsMap().forEach((groupId, usage) -> {
+            Optional.ofNullable(coordinators.put(groupId, usage)).ifPresent(former -> count(former, -1));
+            count(usage, 1);
+        });
+        isDiskLow |= report.getDiskLow();
+        NamespaceUsage.Builder answer = NamespaceUsage.newBuilder();
+        for (Namespace row : List.copyOf(registry.access().namespaces().all())) {
+            decide(row);
+            if (isComplete && (report.getWantsAll() || touched.contains(row.prefix()))) {
+                answer.putByPrefix(row.prefix(), NamespaceCodec.encode(amountsOf(row.prefix())));
+            }
+        }
+        return new Result.Ok<>(answer.build());
+    }
+
+    private void count(NamespaceUsage usage, int sign) {
+        usage.getByPrefixMap().forEach((prefix, amounts) -> NamespaceCodec.decode(amounts)
+                .forEach((limit, amount) -> total(limit).add(prefix, sign * amount)));
+    }
+
+    private PrefixCounts total(Limit limit) {
+        return totals.computeIfAbsent(limit, any -> new PrefixCounts());
+    }
+
+    private Map<Limit, Long> amountsOf(String prefix) {
+        Map<Limit, Long> amounts = new EnumMap<>(Limit.class);
+        MEASURED.forEach(limit -> amounts.put(limit, Math.max(0, total(limit).of(prefix))));
+        return amounts;
+    }
+
+    /** Sums the bytes anew, because topics, replicas and namespaces come and go. Call it at intervals. */
+    void review() {
+        if (!isInCharge()) {
+            return;
+        }
+        MetadataStateMachine registry = metadata.registry();
+        logBytes.keySet().removeIf(groupId -> registry.partition(groupId).isEmpty());
+        totals.remove(Limit.STORED_BYTES);
+        registry.topics().values().forEach(topic -> total(Limit.STORED_BYTES)
+                .add(registry.access().namespaces().prefixOf(topic.name()), bytesOf(topic)));
+        isComplete |= logBytes.size() >= registry.partitions() || clock.nanoTime() - sinceNanos >= PATIENCE_NANOS;
+        if (isComplete) {
+            watch.look(registry, this::amountsOf, this::bytesOf);
+            watch.lookAtDisks(isDiskLow, registry.access().namespaces(), total(Limit.STORED_BYTES));
+        }
+        isDiskLow = false;
+    }
+
+    private long bytesOf(TopicState topic) {
+        return topic.partitions().stream()
+                .mapToLong(partition -> logBytes.getOrDefault(partition.groupId(), 0L)
+                        * partition.replicas().size())
+                .sum();
+    }
+
+    private void decide(Namespace row) {
+        Set<Limit> reached = new TreeSet<>();
+        for (Limit limit : MEASURED) {
+            boolean stays = !isComplete && row.reached().contains(limit);
+            if (row.limit(limit) > 0 && (stays || total(limit).of(row.prefix()) >= row.limit(limit))) {
+                reached.add(limit);
+            }
+        }
+        if (!reached.equals(row.reached()) && changing.add(row.prefix())) {
+            metadata.changeAccess(
+                    new AccessChange.SetFull(row.prefix(), reached), outcome -> changing.remove(row.prefix()));
+        }
+    }
+}

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.usage;
+
+import io.quorate.internal.v1.NamespaceUsage;
+import io.quorate.internal.v1.UsageReport;
+import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.NodeWarnings;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.ask.ProtobufKind;
+import io.quorate.node.cluster.ask.Questions;
+import io.quorate.node.cluster.coordinator.runtime.NamespaceLink;
+import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.Namespace;
+import io.quorate.node.cluster.namespace.NamespaceCodec;
+import io.quorate.node.cluster.namespace.NamespaceTable;
+import io.quorate.node.cluster.namespace.PrefixCounts;
+import io.quorate.node.cluster.report.Slices;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.replication.hosting.ReplicaFacts;
+import io.quorate.node.replication.hosting.ReplicaReports;
+import io.quorate.node.replication.partition.ByteLimits;
+import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.text.ByteSize;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Reports to the registry's leader what the partitions and coordinators hold that this node leads, and refuses appends to a
+ * namespace that is full. Event loop only.
+ *
+ * <p>All figures go out at intervals. A changed count goes out at once. So does a log's size, once this node has taken a part
+ * of the room that the namespace had left. Reports thus come ever faster towards a limit, and cost nothing far from it.
+ */
+public final class UsageMeter implements ByteLimits, NamespaceLink {
+    /** The time between two calls of {@link #tick}. */
+    public static final long TICK_MILLIS = 1_000;
+
+    /** A node waits one more tick between its whole reports for each so many replicas. */
+    private static final int REPLICAS_PER_TICK = 2_000;
+
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private static final ProtobufKind<UsageReport, NamespaceUsage> KIND =
+            new ProtobufKind<>(20, UsageReport.parser(), NamespaceUsage.parser());
+
+    private final ReplicaContext node;
+    private final MetadataService metadata;
+    private final ReplicaReports reports;
+    private final Questions questions;
+    private final UsageLedger ledger;
+
+    private final Map<Long, Supplier<List<Map.Entry<Limit, PrefixCounts>>>> coordinators = new TreeMap<>();
+
+    /** The last answers of the registry's leader, by prefix. */
+    private final Map<String, Map<Limit, Long>> totals = new TreeMap<>();
+
+    // Since the last report: the group ids whose figures have changed, and the appended bytes by prefix.
+    private final Set<Long> changed = new TreeSet<>();
+    private final Map<String, Long> appended = new LinkedHashMap<>();
+
+    private long ticks;
+    private boolean isWanted;
+    private boolean wantsAll;
+    private boolean isReporting;
+
+    public UsageMeter(MetadataService metadata, LocalReplicas replicas, Questions questions, NodeWarnings warnings) {
+        this.node = replicas.context();
+        this.metadata = metadata;
+        this.reports = replicas.reports();
+        this.questions = questions;
+        this.ledger = new UsageLedger(node.loop().clock(), metadata, new UsageWatch(node, warnings));
+        KIND.register(questions, (report, answer) -> answer.accept(ledger.take(report)));
+        replicas.limitBytes(this);
+    }
+
+    /** Returns what a namespace held a moment ago; empty until the registry's leader has told. */
+    public Map<Limit, Long> totalsOf(String prefix) {
+        return totals.getOrDefault(prefix, Map.of());
+    }
+
+    private NamespaceTable table() {
+        return metadata.registry().access().namespaces();
+    }
+
+    @Override
+    public Optional<Refusal> admit(GroupName partition, int sizeBytes) {
+        Namespace row = table().of(partition.topic()).orElse(null);
+        long most = row == null ? 0 : row.limit(Limit.STORED_BYTES);
+        if (row == null || most == 0) {
+            return Optional.empty();
+        }
+        long stored = totalsOf(row.prefix()).getOrDefault(Limit.STORED_BYTES, 0L);
+        if (row.full()) {
+            return Optional.of(full(row.prefix(), Math.max(stored, most), most));
+        }
+        changed.add(partition.groupId());
+        // Each node may write to a replica on each node. Together they take at most half of the room unreported.
+        long nodes = Math.max(1, metadata.registry().nodes().size());
+        if (appended.merge(row.prefix(), (long) sizeBytes, Long::sum) >= (most - stored) / (2 * nodes * nodes)) {
+            reportSoon();
+        }
+        return Optional.empty();
+    }
+
+    private static Refusal full(String prefix, long stored, long most) {
+        return Refusal.of(
+                        Refusal.Reason.DISK_FULL,
+                        "namespace \"" + prefix + "\" stores " + ByteSize.formatRounded(stored)
+                                + " with all replicas, the limit is "
+                                + ByteSize.formatWithUnit(most)
+                                + "; trim or delete its topics, shorten their retention, or ask an administrator of the cluster for "
+                                + Limit.STORED_BYTES.cure(prefix) + "; reads still work")
+                .with("namespace", prefix)
+                .with("limit", Limit.STORED_BYTES.field())
+                .with("stored_bytes", stored)
+                .with("limit_bytes", most)
+                .retryAfter(TICK_MILLIS);
+    }
+
+    @Override
+    public Optional<NamespaceTable> namespaces() {
+        return metadata.isRecovered() ? Optional.of(table()) : Optional.empty();
+    }
+
+    @Override
+    public void onCounted(long groupId, Supplier<List<Map.Entry<Limit, PrefixCounts>>> counts) {
+        coordinators.put(groupId, counts);
+        changed.add(groupId);
+        reportSoon();
+    }
+
+    public void tick() {
+        totals.keySet().removeIf(prefix -> !table().prefixOf(prefix).equals(prefix));
+        coordinators.values().removeIf(counts -> counts.get().isEmpty());
+        if (ticks++ % (1 + reports.count() / REPLICAS_PER_TICK) == 0) {
+            ledger.review();
+            wantsAll = true;
+            reportSoon();
+        }
+    }
+
+    private void reportSoon() {
+        isWanted = !table().all().isEmpty();
+        if (isWanted && !isReporting) {
+            isReporting = true;
+            node.loop().execute(this::report);
+        }
+    }
+
+    private void report() {
+        UsageReport.Builder report = UsageReport.newBuilder()
+                .setWantsAll(wantsAll)
+                .setDiskLow(node.disk().space().level() != SpaceLevel.PLENTY);
+        List<Long> groupIds = wantsAll ? reports.groupIds() : List.copyOf(changed);
+        changed.clear();
+        appended.clear();
+        isWanted = false;
+        wantsAll = false;
+        Slices.each(
+                node.loop(),
+                groupIds,
+                groupId -> measure(groupId, report),
+                () -> questions.askLeader(GroupName.METADATA, KIND.question(report.build()), this::onAnswer));
+    }
+
+    private void measure(long groupId, UsageReport.Builder report) {
+        if (reports.facts(groupId).filter(ReplicaFacts::isReadyLeader).isEmpty()) {
+            return;
+        }
+        reports.log(groupId).ifPresent(log -> log.bytes().ifPresent(bytes -> report.putLogBytes(groupId, bytes)));
+        List<Map.Entry<Limit, PrefixCounts>> counts =
+                coordinators.getOrDefault(groupId, List::of).get();
+        if (!counts.isEmpty()) {
+            Map<String, Map<Limit, Long>> byPrefix = new TreeMap<>();
+            counts.forEach(held -> held.getValue().byPrefix().forEach((prefix, count) -> byPrefix.computeIfAbsent(
+                            prefix, any -> new TreeMap<>())
+                    .put(held.getKey(), count)));
+            NamespaceUsage.Builder usage = NamespaceUsage.newBuilder();
+            byPrefix.forEach((prefix, amounts) -> usage.putByPrefix(prefix, NamespaceCodec.encode(amounts)));
+            report.putCoordinators(groupId, usage.build());
+        }
+    }
+
+    /** The next whole report makes up for one that has failed. */
+    private void onAnswer(Result<NamespaceUsage> result) {
+        if (result instanceof Result.Ok<NamespaceUsage> answer) {
+            answer.value()
+                    .getByPrefixMap()
+                    .forEach((prefix, amounts) -> totals.put(prefix, NamespaceCodec.decode(amounts)));
+        }
+        node.loop().schedule(PAUSE_NANOS, () -> {
+            isReporting = false;
+            if (isWanted) {
+                reportSoon();
+            }
+        });
+    }
+}
