@@ -82,7 +82,7 @@ public final class NamespaceVerb extends Verb {
                 names = "--max-replicas",
                 paramLabel = "N",
                 description = "The partitions of all its topics, each counted with its replicas.")
-        private void replicas(long most) {
+        void replicas(long most) {
             limit(Limit.REPLICAS, most);
         }
 
@@ -92,7 +92,7 @@ public final class NamespaceVerb extends Verb {
                 converter = LongSizes.class,
                 description =
                         "On the disks of all replicas, for example 500GiB; the archive does not count. Appends under way may pass it.")
-        private void storedBytes(long most) {
+        void storedBytes(long most) {
             limit(Limit.STORED_BYTES, most);
         }
 
@@ -100,42 +100,42 @@ public final class NamespaceVerb extends Verb {
                 names = "--max-groups",
                 paramLabel = "N",
                 description = "Consumer groups. Requests under way may pass this limit and the next two.")
-        private void groups(long most) {
+        void groups(long most) {
             limit(Limit.GROUPS, most);
         }
 
         @Option(names = "--max-offsets", paramLabel = "N", description = "The committed offsets of all its groups.")
-        private void offsets(long most) {
+        void offsets(long most) {
             limit(Limit.OFFSETS, most);
         }
 
         @Option(names = "--max-transactional-ids", paramLabel = "N", description = "Transactional ids.")
-        private void transactionalIds(long most) {
+        void transactionalIds(long most) {
             limit(Limit.TRANSACTIONAL_IDS, most);
         }
 
         @Option(names = "--max-users", paramLabel = "N", description = "Users whose names begin with the prefix.")
-        private void users(long most) {
+        void users(long most) {
             limit(Limit.USERS, most);
         }
 
         @Option(names = "--max-tokens", paramLabel = "N", description = "The valid tokens of these users.")
-        private void tokens(long most) {
+        void tokens(long most) {
             limit(Limit.TOKENS, most);
         }
 
         @Option(names = "--max-rules", paramLabel = "N", description = "Rules about its names, for any user.")
-        private void rules(long most) {
+        void rules(long most) {
             limit(Limit.RULES, most);
         }
 
         @Option(names = "--default-partitions", paramLabel = "N", description = "For new topics.")
-        private void partitions(int count) {
+        void partitions(int count) {
             change = change.withDefaultPartitions(count);
         }
 
         @Option(names = "--default-replicas", paramLabel = "N", description = "For new topics.")
-        private void replicationFactor(int count) {
+        void replicationFactor(int count) {
             change = change.withDefaultReplicationFactor(count);
         }
 

@@ -153,7 +153,8 @@ public record NamespaceShares(MetadataStateMachine registry) {
         Growth growth = new Growth(this, namespaces.prefixOf(topic), before, after);
         int active = activeNodes();
         return growth.whyOverLimit()
-                .or(() -> growth.whyUnfair("topics", Size::topics, registry.topics()::size, MetadataLimits.MAX_TOPICS))
+                .or(() -> growth.whyUnfair(
+                        "topics", Size::topics, () -> registry.topics().size(), MetadataLimits.MAX_TOPICS))
                 .or(() -> growth.whyUnfair(
                         "partitions",
                         Size::partitions,

@@ -206,7 +206,8 @@ class NamespaceLimitsTest {
         apply(user("ada"));
         apply(new AccessChange.CreateNamespace(new Namespace.Edit(
                 "shop.",
-                Stream.of(Limit.values()).collect(Collectors.toMap(limit -> limit, limit -> limit.ordinal() + 1L)),
+                Stream.of(Limit.values()).collect(Collectors.toMap(limit -> limit, limit ->
+                        (long) limit.field().length())),
                 OptionalInt.of(6),
                 OptionalInt.of(2),
                 new TopicSettings.Change(Map.of("retention.ms", "0")),
