@@ -166,6 +166,8 @@ public enum Invariant {
     SERVED_ONLY_WITH_THE_RIGHT,
     /** Five seconds after a rule, token or user was revoked, no node serves records by it, even if it is cut off. */
     REVOKED_WITHIN_FIVE_SECONDS,
+    /** Outside its namespace, a team gains only the rights that others grant to it. */
+    WITHIN_ITS_NAMESPACE,
     /** A user writes and reads no more at a node than its quota allows. */
     STAYS_WITHIN_ITS_QUOTA,
     /** No count of a namespace grows beyond its limit, and no node forgets a limit. */

@@ -35,7 +35,7 @@ final class Administrator {
         WITH_TOKEN,
         /** It has a foreign name, and no credential in the cluster. */
         WITH_CERTIFICATE,
-        /** It may describe the topic, and write and read others. */
+        /** It may describe the topic, and write and read others. In half of the runs it is an auditor too. */
         WITHOUT_RIGHTS
     }
 
@@ -83,7 +83,8 @@ final class Administrator {
         user.standing().onGrantSent();
         Quota quota = user.quota();
         Optional<Password> stored = role == Role.WITH_CERTIFICATE ? Optional.empty() : Optional.of(hash(password));
-        AccessChange create = new AccessChange.CreateUser(user.name(), false, stored, List.of());
+        boolean auditor = role == Role.WITHOUT_RIGHTS && prng.nextInt(2) == 0;
+        AccessChange create = new AccessChange.CreateUser(user.name(), false, auditor, stored, List.of());
         AccessChange limit = new AccessChange.SetQuota(
                 user.name(),
                 OptionalLong.of(quota.writeBytesPerSecond()),

@@ -42,6 +42,7 @@ public final class ClosedCluster implements Workload.Addition {
     private final Clients clients;
     private final Prng prng;
     private final AuditChecker audit;
+    private final Team team;
     private final UserStream.Context context;
     private final List<Actors> users = new ArrayList<>();
     private final List<UserWriter> writers = new ArrayList<>();
@@ -63,6 +64,7 @@ public final class ClosedCluster implements Workload.Addition {
         clients.logInWith(new Credentials.Password(Administrator.NAME, PASSWORD));
         clients.checker().expectAuditLog();
         audit.keepSecret(PASSWORD);
+        team = new Team(clients, audit, prng.split());
         add("ada", Administrator.Role.WITH_PASSWORD);
         if (prng.nextInt(3) == 0) {
             add(ForeignName.ofSubject("CN=Bob Müller,O=Acme"), Administrator.Role.WITH_CERTIFICATE);
@@ -88,6 +90,7 @@ public final class ClosedCluster implements Workload.Addition {
             actors.administrator().start();
             startClients(actors);
         }
+        team.start();
         watchAuditLog();
     }
 
@@ -149,6 +152,7 @@ public final class ClosedCluster implements Workload.Addition {
     @Override
     public void finish() {
         finished = true;
+        team.finish();
         users.forEach(actors -> actors.administrator().finish());
         writers.forEach(UserWriter::finish);
         readers.forEach(UserReader::finish);
@@ -164,6 +168,7 @@ public final class ClosedCluster implements Workload.Addition {
         List<String> waiting = audit.missing();
         users.forEach(actors -> actors.administrator().unfinished().ifPresent(waiting::add));
         writers.forEach(writer -> writer.unfinished().ifPresent(waiting::add));
+        team.unfinished().ifPresent(waiting::add);
         return waiting;
     }
 }

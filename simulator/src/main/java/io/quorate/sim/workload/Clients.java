@@ -98,8 +98,12 @@ public final class Clients {
 
     /** Connects to the given node, or to a random one if {@code nodeId} is 0. */
     public ClientPort connect(int nodeId, Prng prng) {
+        return connect(nodeId, credentials, prng);
+    }
+
+    public ClientPort connect(int nodeId, Credentials shown, Prng prng) {
         SimulatedNode node = nodes.get(nodeId > 0 ? nodeId - 1 : prng.nextInt(nodes.size()));
-        return new ClientPort(time, node, 1_000L * (1 + prng.nextInt(LATENCY_MICROS_MAX)), credentials);
+        return new ClientPort(time, node, 1_000L * (1 + prng.nextInt(LATENCY_MICROS_MAX)), shown);
     }
 
     /** An internal topic, as soon as any node knows it. */
