@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.Credentials;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.security.NamespaceChange;
 import io.quorate.client.security.NewUser;
 import io.quorate.client.security.Operation;
 import io.quorate.client.security.Quota;
@@ -41,6 +42,7 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.ResourceNotFoundException;
@@ -265,6 +267,52 @@ class AccessAdministrationTest {
 
     private static ClientQuotaAlteration limit(ClientQuotaEntity entity, String key, Double value) {
         return new ClientQuotaAlteration(entity, List.of(new ClientQuotaAlteration.Op(key, value)));
+    }
+
+    @Test
+    @DisplayName("of a team's administrator sees and changes only the team's ACLs and passwords, each by itself")
+    void team() throws Exception {
+        ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4_096);
+        AclBinding own = acl("crew.api", ALLOW, AclOperation.READ, TOPIC, "crew.", PREFIXED);
+        AclBinding shorter = acl("crew.api", ALLOW, AclOperation.READ, TOPIC, "crew", PREFIXED);
+        AclBinding denial = acl("crew.api", DENY, AclOperation.READ, TOPIC, "crew.pay", LITERAL);
+        kafka.security.createUser(NewUser.named("lead"));
+        kafka.security.createUser(NewUser.named("crew.root").withAdministrator(true));
+        kafka.cluster.client().namespaces().create("crew.", NamespaceChange.NONE.withAdministrator("lead"));
+        admin.createAcls(List.of(denial, acl("bank", ALLOW, AclOperation.READ, TOPIC, "loans", LITERAL)))
+                .all()
+                .get();
+
+        try (Admin lead = kafka.adminAs("lead")) {
+            var created = lead.createAcls(List.of(shorter, own)).values();
+            var passwords = lead.alterUserScramCredentials(List.of(
+                            new UserScramCredentialUpsertion("crew.api", scram, "a password"),
+                            new UserScramCredentialUpsertion("crew.root", scram, "a password"),
+                            new UserScramCredentialDeletion("bank", ScramMechanism.SCRAM_SHA_256)))
+                    .values();
+
+            created.get(own).get();
+            passwords.get("crew.api").get();
+            assertFails(ClusterAuthorizationException.class, "may not alter", created.get(shorter));
+            assertFails(ClusterAuthorizationException.class, "is an administrator", passwords.get("crew.root"));
+            assertFails(ClusterAuthorizationException.class, "may not alter", passwords.get("bank"));
+            assertEquals(
+                    List.of("crew.api"),
+                    lead.describeUserScramCredentials().users().get());
+            assertEquals(
+                    Set.of(own, denial),
+                    Set.copyOf(lead.describeAcls(AclBindingFilter.ANY).values().get()));
+            assertFails(
+                    ClusterAuthorizationException.class,
+                    "may not alter",
+                    lead.deleteAcls(List.of(AclBindingFilter.ANY)).all());
+            assertEquals(
+                    List.of(Rule.deny("crew.api", Operation.READ, Resource.topic("crew.pay"))),
+                    kafka.security.listRules("crew.api"));
+            assertEquals(1, kafka.security.listRules("bank").size());
+        } finally {
+            List.of("crew.api", "crew.root", "bank").forEach(kafka.security::deleteUser);
+        }
     }
 
     private static AclBinding acl(

@@ -79,9 +79,6 @@ public final class ApiRights {
     public static final List<ApiMessageType> BEFORE_LOGIN =
             List.of(ApiMessageType.API_VERSIONS, ApiMessageType.SASL_HANDSHAKE, ApiMessageType.SASL_AUTHENTICATE);
 
-    private static final String TOPIC = "orders";
-    private static final String GROUP = "shop";
-    private static final String TRANSACTION = "pay";
     private static final byte ANY = 1;
     private static final byte TOPIC_RESOURCE = 2;
     private static final byte BROKER_RESOURCE = 4;
@@ -108,12 +105,26 @@ public final class ApiRights {
     }
 
     private final List<Row> rows = new ArrayList<>();
+    private final String prefix;
+    private final String topic;
+    private final String group;
+    private final String transaction;
 
-    private ApiRights() {}
+    private ApiRights(String prefix) {
+        this.prefix = prefix;
+        this.topic = prefix + "orders";
+        this.group = prefix + "shop";
+        this.transaction = prefix + "pay";
+    }
 
     /** @param id that of the topic "orders" */
     public static List<Row> rows(Uuid id) {
-        ApiRights all = new ApiRights();
+        return rowsIn("", id);
+    }
+
+    /** Returns the same rows, with the prefix before each name in the samples. */
+    static List<Row> rowsIn(String prefix, Uuid id) {
+        ApiRights all = new ApiRights(prefix);
         all.addRecords(id);
         all.addTopics();
         all.addMembers();
@@ -158,28 +169,28 @@ public final class ApiRights {
     }
 
     private void addRecords(Uuid id) {
-        add("write topic orders", version -> produce(TOPIC, id));
+        add("write topic orders", version -> produce(topic, id));
         add("login", new InitProducerIdRequestData().setTransactionalId(null));
-        add("read topic orders", fetch(TOPIC, id, 0));
+        add("read topic orders", fetch(topic, id, 0));
         add(
                 "describe topic orders",
                 new ListOffsetsRequestData()
                         .setReplicaId(-1)
                         .setTopics(List.of(new ListOffsetsRequestData.ListOffsetsTopic()
-                                .setName(TOPIC)
+                                .setName(topic)
                                 .setPartitions(
                                         List.of(new ListOffsetsRequestData.ListOffsetsPartition().setTimestamp(-1))))));
         OffsetForLeaderEpochRequestData epochEnd = new OffsetForLeaderEpochRequestData().setReplicaId(-1);
         epochEnd.topics()
                 .add(new OffsetForLeaderEpochRequestData.OffsetForLeaderTopic()
-                        .setTopic(TOPIC)
+                        .setTopic(topic)
                         .setPartitions(List.of(new OffsetForLeaderEpochRequestData.OffsetForLeaderPartition())));
         add("describe topic orders", epochEnd);
         add(
                 "delete topic orders",
                 new DeleteRecordsRequestData()
                         .setTopics(List.of(new DeleteRecordsRequestData.DeleteRecordsTopic()
-                                .setName(TOPIC)
+                                .setName(topic)
                                 .setPartitions(List.of(new DeleteRecordsRequestData.DeleteRecordsPartition())))));
     }
 
@@ -213,11 +224,11 @@ public final class ApiRights {
                 "describe topic orders",
                 "of a named topic",
                 new MetadataRequestData()
-                        .setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName(TOPIC))));
+                        .setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName(topic))));
         CreateTopicsRequestData create = new CreateTopicsRequestData();
         create.topics()
                 .add(new CreateTopicsRequestData.CreatableTopic()
-                        .setName(TOPIC)
+                        .setName(topic)
                         .setNumPartitions(1)
                         .setReplicationFactor((short) 1));
         add("create topic orders", create);
@@ -225,40 +236,43 @@ public final class ApiRights {
         CreatePartitionsRequestData grow = new CreatePartitionsRequestData();
         grow.topics()
                 .add(new CreatePartitionsRequestData.CreatePartitionsTopic()
-                        .setName(TOPIC)
+                        .setName(topic)
                         .setCount(2)
                         .setAssignments(null));
         add("alter topic orders", grow);
         add(
                 "delete topic gone",
                 version -> version < 6
-                        ? new DeleteTopicsRequestData().setTopicNames(List.of("gone"))
+                        ? new DeleteTopicsRequestData().setTopicNames(List.of(prefix + "gone"))
                         : new DeleteTopicsRequestData()
-                                .setTopics(List.of(new DeleteTopicsRequestData.DeleteTopicState().setName("gone"))));
+                                .setTopics(List.of(
+                                        new DeleteTopicsRequestData.DeleteTopicState().setName(prefix + "gone"))));
     }
 
     private void addMembers() {
         add(
                 "describe group shop",
                 version -> version < 4
-                        ? new FindCoordinatorRequestData().setKey(GROUP)
-                        : new FindCoordinatorRequestData().setCoordinatorKeys(List.of(GROUP)));
-        add("read group shop", join(GROUP, "unknown", new byte[0]));
-        add("read group shop", new SyncGroupRequestData().setGroupId(GROUP).setMemberId("unknown"));
-        add("read group shop", new HeartbeatRequestData().setGroupId(GROUP).setMemberId("unknown"));
+                        ? new FindCoordinatorRequestData().setKey(group)
+                        : new FindCoordinatorRequestData().setCoordinatorKeys(List.of(group)));
+        add("read group shop", join(group, "unknown", new byte[0]));
+        add("read group shop", new SyncGroupRequestData().setGroupId(group).setMemberId("unknown"));
+        add("read group shop", new HeartbeatRequestData().setGroupId(group).setMemberId("unknown"));
         add(
                 "read group shop",
                 version -> version < 3
-                        ? new LeaveGroupRequestData().setGroupId(GROUP).setMemberId("unknown")
+                        ? new LeaveGroupRequestData().setGroupId(group).setMemberId("unknown")
                         : new LeaveGroupRequestData()
-                                .setGroupId(GROUP)
+                                .setGroupId(group)
                                 .setMembers(
                                         List.of(new LeaveGroupRequestData.MemberIdentity().setMemberId("unknown"))));
-        add("describe group shop", new DescribeGroupsRequestData().setGroups(List.of(GROUP)));
+        add("describe group shop", new DescribeGroupsRequestData().setGroups(List.of(group)));
         add("login", new ListGroupsRequestData());
-        add("delete group gone", new DeleteGroupsRequestData().setGroupsNames(List.of("gone")));
-        add("read group managed, read topic orders", heartbeat("managed").setSubscribedTopicNames(List.of(TOPIC)));
-        add("describe group managed", new ConsumerGroupDescribeRequestData().setGroupIds(List.of("managed")));
+        add("delete group gone", new DeleteGroupsRequestData().setGroupsNames(List.of(prefix + "gone")));
+        add(
+                "read group managed, read topic orders",
+                heartbeat(prefix + "managed").setSubscribedTopicNames(List.of(topic)));
+        add("describe group managed", new ConsumerGroupDescribeRequestData().setGroupIds(List.of(prefix + "managed")));
     }
 
     static JoinGroupRequestData join(String group, String member, byte[] subscription) {
@@ -285,26 +299,26 @@ public final class ApiRights {
     }
 
     private void addOffsets(Uuid id) {
-        add("read group shop, read topic orders", commit(GROUP, TOPIC, id));
+        add("read group shop, read topic orders", commit(group, topic, id));
         add(
                 "describe group shop, describe topic orders",
                 version -> version < 8
                         ? new OffsetFetchRequestData()
-                                .setGroupId(GROUP)
+                                .setGroupId(group)
                                 .setTopics(List.of(new OffsetFetchRequestData.OffsetFetchRequestTopic()
-                                        .setName(TOPIC)
+                                        .setName(topic)
                                         .setPartitionIndexes(List.of(0))))
                         : new OffsetFetchRequestData()
                                 .setGroups(List.of(new OffsetFetchRequestData.OffsetFetchRequestGroup()
-                                        .setGroupId(GROUP)
+                                        .setGroupId(group)
                                         .setTopics(List.of(new OffsetFetchRequestData.OffsetFetchRequestTopics()
-                                                .setName(TOPIC)
+                                                .setName(topic)
                                                 .setTopicId(id)
                                                 .setPartitionIndexes(List.of(0)))))));
-        OffsetDeleteRequestData delete = new OffsetDeleteRequestData().setGroupId(GROUP);
+        OffsetDeleteRequestData delete = new OffsetDeleteRequestData().setGroupId(group);
         delete.topics()
                 .add(new OffsetDeleteRequestData.OffsetDeleteRequestTopic()
-                        .setName(TOPIC)
+                        .setName(topic)
                         .setPartitions(List.of(new OffsetDeleteRequestData.OffsetDeleteRequestPartition())));
         add("delete group shop, describe topic orders", delete);
     }
@@ -323,24 +337,24 @@ public final class ApiRights {
                 "describe transaction pay",
                 "of a transaction",
                 version -> version < 4
-                        ? new FindCoordinatorRequestData().setKeyType((byte) 1).setKey(TRANSACTION)
+                        ? new FindCoordinatorRequestData().setKeyType((byte) 1).setKey(transaction)
                         : new FindCoordinatorRequestData()
                                 .setKeyType((byte) 1)
-                                .setCoordinatorKeys(List.of(TRANSACTION)));
+                                .setCoordinatorKeys(List.of(transaction)));
         add(
                 "write transaction pay",
                 "with a transactional id",
-                new InitProducerIdRequestData().setTransactionalId(TRANSACTION).setTransactionTimeoutMs(60_000));
+                new InitProducerIdRequestData().setTransactionalId(transaction).setTransactionTimeoutMs(60_000));
         AddPartitionsToTxnRequestData enlist =
-                new AddPartitionsToTxnRequestData().setV3AndBelowTransactionalId(TRANSACTION);
+                new AddPartitionsToTxnRequestData().setV3AndBelowTransactionalId(transaction);
         enlist.v3AndBelowTopics()
                 .add(new AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic()
-                        .setName(TOPIC)
+                        .setName(topic)
                         .setPartitions(List.of(0)));
         add("write transaction pay, write topic orders", enlist);
         add("write transaction pay, write topic orders", "in a transaction", version -> {
-            ProduceRequestData request = produce(TOPIC, id).setTransactionalId(TRANSACTION);
-            request.topicData().forEach(topic -> topic.partitionData()
+            ProduceRequestData request = produce(topic, id).setTransactionalId(transaction);
+            request.topicData().forEach(data -> data.partitionData()
                     .get(0)
                     .setRecords(MemoryRecords.withTransactionalRecords(
                             Compression.NONE, 7, (short) 0, 0, new SimpleRecord(1, new byte[1]))));
@@ -348,30 +362,30 @@ public final class ApiRights {
         });
         add(
                 "write transaction pay, read group shop",
-                new AddOffsetsToTxnRequestData().setTransactionalId(TRANSACTION).setGroupId(GROUP));
+                new AddOffsetsToTxnRequestData().setTransactionalId(transaction).setGroupId(group));
         add(
                 "write transaction pay, read group shop, read topic orders",
                 new TxnOffsetCommitRequestData()
-                        .setTransactionalId(TRANSACTION)
-                        .setGroupId(GROUP)
+                        .setTransactionalId(transaction)
+                        .setGroupId(group)
                         .setTopics(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic()
-                                .setName(TOPIC)
+                                .setName(topic)
                                 .setTopicId(id)
                                 .setPartitions(
                                         List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition())))));
-        add("write transaction pay", new EndTxnRequestData().setTransactionalId(TRANSACTION));
+        add("write transaction pay", new EndTxnRequestData().setTransactionalId(transaction));
         add("login", new ListTransactionsRequestData());
         add(
                 "describe transaction pay",
-                new DescribeTransactionsRequestData().setTransactionalIds(List.of(TRANSACTION)));
+                new DescribeTransactionsRequestData().setTransactionalIds(List.of(transaction)));
         DescribeProducersRequestData producers = new DescribeProducersRequestData();
         producers
                 .topics()
                 .add(new DescribeProducersRequestData.TopicRequest()
-                        .setName(TOPIC)
+                        .setName(topic)
                         .setPartitionIndexes(List.of(0)));
         add("read topic orders", producers);
-        add("alter cluster", abortMarker(TOPIC, 7, (short) 0));
+        add("alter cluster", abortMarker(topic, 7, (short) 0));
     }
 
     static WriteTxnMarkersRequestData abortMarker(String topic, long producerId, short epoch) {
@@ -385,20 +399,20 @@ public final class ApiRights {
     }
 
     private void addSettings() {
-        add("describe_configs topic orders", describeConfigs(TOPIC_RESOURCE, TOPIC));
+        add("describe_configs topic orders", describeConfigs(TOPIC_RESOURCE, topic));
         add("describe_configs cluster", "of a broker", describeConfigs(BROKER_RESOURCE, ""));
         add("describe_configs cluster", new ListConfigResourcesRequestData());
         AlterConfigsRequestData replace = new AlterConfigsRequestData();
         replace.resources()
                 .add(new AlterConfigsRequestData.AlterConfigsResource()
                         .setResourceType(TOPIC_RESOURCE)
-                        .setResourceName(TOPIC));
+                        .setResourceName(topic));
         add("alter_configs topic orders", replace);
-        add("alter_configs topic orders", setConfig(TOPIC_RESOURCE, TOPIC, "max.message.bytes"));
+        add("alter_configs topic orders", setConfig(TOPIC_RESOURCE, topic, "max.message.bytes"));
         add(
                 "alter_configs topic orders, delete topic orders",
                 "of a setting that can delete records",
-                setConfig(TOPIC_RESOURCE, TOPIC, "retention.ms").setValidateOnly(true));
+                setConfig(TOPIC_RESOURCE, topic, "retention.ms").setValidateOnly(true));
         add("alter_configs cluster", "of the default broker", setConfig(BROKER_RESOURCE, "", "num.partitions"));
     }
 
@@ -434,14 +448,14 @@ public final class ApiRights {
         ElectLeadersRequestData elect = new ElectLeadersRequestData();
         elect.topicPartitions()
                 .add(new ElectLeadersRequestData.TopicPartitions()
-                        .setTopic(TOPIC)
+                        .setTopic(topic)
                         .setPartitions(List.of(0)));
         add("alter cluster", elect);
         add(
                 "alter cluster",
                 new AlterPartitionReassignmentsRequestData()
                         .setTopics(List.of(new AlterPartitionReassignmentsRequestData.ReassignableTopic()
-                                .setName(TOPIC)
+                                .setName(topic)
                                 .setPartitions(
                                         List.of(new AlterPartitionReassignmentsRequestData.ReassignablePartition()
                                                 .setReplicas(List.of(1)))))));
@@ -454,10 +468,10 @@ public final class ApiRights {
                 "alter cluster",
                 new CreateAclsRequestData()
                         .setCreations(List.of(new CreateAclsRequestData.AclCreation()
-                                .setPrincipal("User:other")
+                                .setPrincipal("User:" + prefix + "other")
                                 .setHost("*")
                                 .setResourceType(ResourceType.TOPIC.code())
-                                .setResourceName(TOPIC)
+                                .setResourceName(topic)
                                 .setResourcePatternType(PatternType.LITERAL.code())
                                 .setOperation(AclOperation.READ.code())
                                 .setPermissionType(AclPermissionType.ALLOW.code()))));
@@ -465,7 +479,7 @@ public final class ApiRights {
                 "alter cluster",
                 new DeleteAclsRequestData()
                         .setFilters(List.of(new DeleteAclsRequestData.DeleteAclsFilter()
-                                .setPrincipalFilter("User:other")
+                                .setPrincipalFilter("User:" + prefix + "other")
                                 .setHostFilter(null)
                                 .setResourceNameFilter(null)
                                 .setResourceTypeFilter(ANY)
@@ -479,7 +493,7 @@ public final class ApiRights {
                         .setEntries(List.of(new AlterClientQuotasRequestData.EntryData()
                                 .setEntity(List.of(new AlterClientQuotasRequestData.EntityData()
                                         .setEntityType("user")
-                                        .setEntityName("other")))
+                                        .setEntityName(prefix + "other")))
                                 .setOps(List.of(new AlterClientQuotasRequestData.OpData()
                                         .setKey("producer_byte_rate")
                                         .setValue(1))))));
@@ -488,7 +502,7 @@ public final class ApiRights {
                 "alter cluster",
                 new AlterUserScramCredentialsRequestData()
                         .setUpsertions(List.of(new AlterUserScramCredentialsRequestData.ScramCredentialUpsertion()
-                                .setName("other")
+                                .setName(prefix + "other")
                                 .setMechanism((byte) 1)
                                 .setIterations(4_096)
                                 .setSalt(new byte[16])

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.quorate.client.security.NamespaceChange;
 import io.quorate.client.security.NewUser;
 import io.quorate.client.security.Operation;
 import io.quorate.client.security.Quota;
@@ -193,6 +194,56 @@ class CallerMatrixTest {
                 }
             }
         }
+    }
+
+    @Test
+    @DisplayName("lets an auditor describe and list, but neither read nor change, in each API")
+    void auditor() {
+        Set<ApiMessageType> lists = Set.of(
+                ApiMessageType.DESCRIBE_ACLS,
+                ApiMessageType.DESCRIBE_CLIENT_QUOTAS,
+                ApiMessageType.DESCRIBE_USER_SCRAM_CREDENTIALS);
+        kafka.security.createAuditor(NewUser.named("auditor"));
+
+        try (RawClient auditor = kafka.connectAs("auditor")) {
+            for (Row row : rows) {
+                boolean describes = row.rights().stream().allMatch(right -> right.startsWith("describe"));
+                assertServedIf(describes || lists.contains(row.api()), row, auditor);
+            }
+        }
+    }
+
+    @Test
+    @DisplayName("serves a team's administrator inside its namespace, and not outside it, in each API")
+    void team() {
+        Set<ApiMessageType> delegated = Set.of(
+                ApiMessageType.CREATE_TOPICS,
+                ApiMessageType.DESCRIBE_ACLS,
+                ApiMessageType.CREATE_ACLS,
+                ApiMessageType.DELETE_ACLS,
+                ApiMessageType.DESCRIBE_USER_SCRAM_CREDENTIALS,
+                ApiMessageType.ALTER_USER_SCRAM_CREDENTIALS);
+        kafka.security.createUser(NewUser.named("lead"));
+        kafka.cluster.client().namespaces().create("team.", NamespaceChange.NONE.withAdministrator("lead"));
+        List<Row> inside = ApiRights.rowsIn("team.", create("team.orders"));
+
+        try (RawClient lead = kafka.connectAs("lead")) {
+            for (int at = 0; at < rows.size(); at++) {
+                Row own = inside.get(at);
+                Row other = rows.get(at);
+                boolean ofCluster = own.rights().stream().anyMatch(right -> right.endsWith("cluster"));
+                assertServedIf(!ofCluster || delegated.contains(own.api()), own, lead);
+                // A filter finds no rule of another team, so nothing is denied.
+                if (!own.sample().apply(0).equals(other.sample().apply(0)) && own.api() != ApiMessageType.DELETE_ACLS) {
+                    assertServedIf(false, other, lead);
+                }
+            }
+        }
+    }
+
+    private static void assertServedIf(boolean entitled, Row row, RawClient caller) {
+        ApiMessage answer = ask(caller, row.sample().apply(newestOf(row.api())));
+        assertEquals(entitled, !isDenial(answer), row + ": " + answer);
     }
 
     private static Stream<DynamicTest> callersIn(Function<Row, int[]> versions) {
