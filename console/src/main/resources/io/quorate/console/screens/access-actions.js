@@ -11,6 +11,18 @@ import {copyButton, notice} from '../ui/parts.js';
 
 const ALTER = /** @type {const} */ ({operation: 'alter'});
 
+/** The prefixes of the namespaces that the user administers. */
+export const teams = () => session.me?.administeredNamespaces ?? [];
+
+/** @param {string} name */
+const isOfTeam = name => teams().some(prefix => name.startsWith(prefix));
+
+/** Only a user who may alter the cluster gets these fields. @param {Field[]} fields */
+const ofCluster = fields => (may(ALTER) ? fields : []);
+
+/** Holds a field to the user's namespaces. @returns {Partial<Field>} */
+const withinTeam = () => (may(ALTER) ? {} : {value: teams()[0], check: name => (isOfTeam(name) ? '' : `It must begin with ${teams().join(' or ')}`)});
+
 /** What a user can do with each kind of resource. */
 export const OPERATIONS = {topic: ['write', 'read', 'describe', 'create', 'alter', 'delete'], group: ['read', 'describe', 'delete'], transaction: ['write', 'describe'], cluster: ['describe', 'alter']};
 
@@ -43,18 +55,19 @@ export function addRule() {
     const name = value('kind') === 'cluster' ? '' : value('name');
     return {principal: value('user'), deny: value('effect') === 'deny', operation: operationOf(operation), resourceKind: resourceOf(value('kind')), name: name.replace(/\*$/, ''), prefix: name.endsWith('*')};
   };
+  /** @type {[string, string][]} */
+  const kinds = [['topic', 'A topic'], ['group', 'A group'], ['transaction', 'A transactional id']];
   const any = `(${OPERATIONS.topic.join('|')}|all)`;
   return actionButton({
     label: 'Add rule',
     title: 'Add a rule',
     icon: 'plus',
-    right: ALTER,
     fields: [
-      {name: 'user', label: 'User', required: true, hint: '* is every user.', half: true},
-      {name: 'effect', label: 'Effect', options: [['allow', 'Allow'], ['deny', 'Deny']], half: true},
+      {name: 'user', label: 'User or role', required: true, hint: may(ALTER) ? '* is every user.' : 'It may belong to another team.', half: may(ALTER)},
+      ...ofCluster([{name: 'effect', label: 'Effect', options: [['allow', 'Allow'], ['deny', 'Deny']], half: true}]),
       {name: 'operations', label: 'Operations', value: 'read', required: true, pattern: `${any}(, ?${any})*`, hint: 'One or more of read, write, describe, create, alter, delete and all, with commas.'},
-      {name: 'kind', label: 'On', options: [['topic', 'A topic'], ['group', 'A group'], ['transaction', 'A transactional id'], ['cluster', 'The cluster']], half: true},
-      {name: 'name', label: 'Name', hint: 'orders* is all that begin with orders.', half: true},
+      {name: 'kind', label: 'On', options: may(ALTER) ? [...kinds, ['cluster', 'The cluster']] : kinds, half: true},
+      {name: 'name', label: 'Name', hint: 'orders* is all that begin with orders.', half: true, ...withinTeam()},
     ],
     route: 'POST /v1/acls',
     request: (value, requestId) => ({acls: operations(value).map(each => rule(value, each)), requestId}),
@@ -64,47 +77,52 @@ export function addRule() {
 }
 
 /** @param {Api['Acl']} rule */
-export const removeRule = rule => actionButton({
+export const removeRule = rule => (may(ALTER) || (isOfTeam(rule.name) && !rule.deny && rule.principal !== '*') ? actionButton({
   label: 'Remove',
   title: 'Remove a rule',
   about: html`The rule is: ${ruleInWords(rule)}.`,
-  right: ALTER,
   danger: true,
   route: 'POST /v1/acls/remove',
   request: (_, requestId) => ({acls: [rule], requestId}),
   command: () => ruleCommand('remove', rule, [words(rule.operation, 'ACL_OPERATION').replace(' ', '-')]),
   done: ({removed}) => (removed === 0 ? 'The rule was gone already.' : 'Removed the rule.'),
-}, 'small');
+}, 'small') : nothing);
 
 /** No option takes a password, because other users of a machine can see arguments. @param {Values} value */
 const passwordFile = value => ({'new-password-file': value('password') && 'FILE'});
+
+const OFFICES = /** @type {const} */ ({
+  admin: {name: 'admin', label: 'Administrator', type: 'checkbox', hint: 'May do everything that no rule denies.'},
+  auditor: {name: 'auditor', label: 'Auditor', type: 'checkbox', hint: 'Describes everything, lists users and rights, and reads the audit log.'},
+});
 
 export const addUser = () => actionButton({
   label: 'Add user',
   title: 'Add a user',
   icon: 'plus',
-  right: ALTER,
   fields: [
-    {name: 'user', label: 'Name', required: true, hint: 'Letters, digits and . _ @ -, or dn: and the subject of a certificate'},
+    {name: 'user', label: 'Name', required: true, hint: `Letters, digits and . _ @ -${may(ALTER) ? '; or dn:SUBJECT, ISSUER:user:NAME or ISSUER:role:NAME' : ''}`, ...withinTeam()},
     {name: 'password', label: 'Password', type: 'password', hint: 'At least 8 characters. Without one, the user needs a token or a certificate.'},
-    {name: 'admin', label: 'Administrator', type: 'checkbox', hint: 'May do everything that no rule denies.'},
+    ...ofCluster([OFFICES.admin, OFFICES.auditor]),
   ],
   secret: value => value('password') !== '',
   route: 'POST /v1/users',
-  request: (value, requestId) => ({user: value('user'), password: value('password') || undefined, administrator: value('admin') !== '', requestId}),
-  command: value => quorate('user add', [value('user') || 'NAME'], {...passwordFile(value), 'no-password': !value('password'), admin: value('admin') !== ''}),
+  request: (value, requestId) => ({user: value('user'), password: value('password') || undefined, administrator: value('admin') !== '', auditor: value('auditor') !== '', requestId}),
+  command: value => quorate('user add', [value('user') || 'NAME'], {...passwordFile(value), 'no-password': !value('password'), admin: value('admin') !== '', auditor: value('auditor') !== ''}),
   done: (_, value) => `Added the user ${value('user')}.`,
 }, 'primary');
 
 /** @param {Api['User']} user */
-export function changeUser({name: user, disabled, administrator, passwords, sans}) {
+export function changeUser({name: user, disabled, administrator, auditor, passwords, sans}) {
+  const hasSans = may(ALTER) && !isForeign(user);
   /** Only what has changed is sent. @param {Values} value */
   const changes = value => {
     const flipped = (/** @type {string} */ name, /** @type {boolean} */ was) => ((value(name) !== '') === was ? undefined : !was);
-    const given = value('sans').split('\n').map(line => line.trim()).filter(Boolean);
+    const given = hasSans ? value('sans').split('\n').map(line => line.trim()).filter(Boolean) : sans;
     return {
       disabled: flipped('disabled', disabled),
       administrator: flipped('admin', administrator),
+      auditor: flipped('auditor', auditor),
       addSans: given.filter(san => !sans.includes(san)),
       removeSans: sans.filter(san => !given.includes(san)),
       keepPasswords: value('drop') ? 1 : undefined,
@@ -112,21 +130,22 @@ export function changeUser({name: user, disabled, administrator, passwords, sans
   };
   /** @type {Field[]} */
   const drop = passwords > 1 ? [{name: 'drop', label: 'End the previous password', type: 'checkbox'}] : [];
+  /** @type {Field} */
+  const names = {name: 'sans', label: 'Names in certificates', type: 'lines', value: sans.join('\n'), hint: 'One subject alternative name in each line. It begins with uri:, dns: or email:.'};
   return actionButton({
     label: 'Change',
     title: `Change ${user}`,
-    right: ALTER,
     fields: [
-      {name: 'admin', label: 'Administrator', type: 'checkbox', value: administrator ? 'on' : '', hint: 'May do everything that no rule denies.'},
+      ...ofCluster([{...OFFICES.admin, value: administrator ? 'on' : ''}, {...OFFICES.auditor, value: auditor ? 'on' : ''}]),
       {name: 'disabled', label: 'Disabled', type: 'checkbox', value: disabled ? 'on' : '', hint: 'Its tokens, certificates and open streams stop working too.'},
       ...drop,
-      {name: 'sans', label: 'Names in certificates', type: 'lines', value: sans.join('\n'), hint: 'One subject alternative name in each line. It begins with uri:, dns: or email:.'},
+      ...(hasSans ? [names] : []),
     ],
     route: 'PATCH /v1/users/{user}',
     request: (value, requestId) => ({user, ...changes(value), requestId}),
     command: value => {
       const now = changes(value);
-      const set = quorate('user set', [user], {admin: now.administrator, 'no-admin': now.administrator === false, 'add-san': now.addSans, 'remove-san': now.removeSans, 'drop-previous': now.keepPasswords === 1});
+      const set = quorate('user set', [user], {admin: now.administrator, 'no-admin': now.administrator === false, auditor: now.auditor, 'no-auditor': now.auditor === false, 'add-san': now.addSans, 'remove-san': now.removeSans, 'drop-previous': now.keepPasswords === 1});
       const all = [set !== quorate('user set', [user]) && set, now.disabled !== undefined && quorate(now.disabled ? 'user disable' : 'user enable', [user])];
       return all.filter(Boolean).join(' && ') || '# Nothing is changed yet.';
     },
@@ -134,11 +153,10 @@ export function changeUser({name: user, disabled, administrator, passwords, sans
   }, 'small');
 }
 
-/** The cookie is a token, and an ordinary user's token may create no other credential. */
-function ownPassword() {
-  const user = session.me?.user?.name ?? '';
+/** The cookie is a token, and an ordinary user's token may give that user no other credential. @param {string} user */
+function ownPassword(user) {
   /** @type {Field[]} */
-  const fields = may(ALTER) ? [] : [{name: 'own', label: 'Your present password', type: 'password', hint: 'Leave it empty if your browser has your certificate.'}];
+  const fields = may(ALTER) || user !== session.me?.user?.name || isForeign(user) ? [] : [{name: 'own', label: 'Your present password', type: 'password', hint: 'Leave it empty if your browser has your certificate.'}];
   return {fields, authorization: fields.length > 0 ? (/** @type {Values} */ value) => value('own') && basic(user, value('own')) : undefined};
 }
 
@@ -147,7 +165,7 @@ export function setPassword(user, look = '') {
   if (isForeign(user)) {
     return nothing;
   }
-  const {fields, authorization} = ownPassword();
+  const {fields, authorization} = ownPassword(user);
   return actionButton({
     label: 'Set password',
     title: `Set the password of ${user}`,
@@ -170,7 +188,6 @@ export const removeUser = user => actionButton({
   label: 'Remove',
   title: `Remove ${user}`,
   about: 'This deletes the user with its tokens, rules and quota, for good.',
-  right: ALTER,
   danger: true,
   confirm: user,
   route: 'DELETE /v1/users/{user}',
@@ -180,15 +197,20 @@ export const removeUser = user => actionButton({
 }, 'small');
 
 export function createToken() {
-  const {fields, authorization} = ownPassword();
-  const me = session.me?.user?.name;
+  const me = session.me?.user?.name ?? '';
+  const forOthers = may(ALTER) || teams().length > 0;
+  if (isForeign(me) && !forOthers) {
+    return nothing;
+  }
+  const {fields, authorization} = ownPassword(me);
   return actionButton({
     label: 'Create token',
     title: 'Create a token',
     icon: 'plus',
     about: 'A token has all rights of its user.',
     fields: [
-      ...(may(ALTER) ? [{name: 'user', label: 'User', value: me, required: true}] : fields),
+      ...(forOthers ? [{name: 'user', label: 'User', value: may(ALTER) && !isForeign(me) ? me : teams()[0], required: true}] : []),
+      ...fields.map(field => (forOthers ? {...field, hint: 'Only for a token of your own.'} : field)),
       {name: 'description', label: 'Purpose', half: true},
       {name: 'days', label: 'Valid for days', placeholder: '30', pattern: '[1-9]\\d{0,4}', half: true},
     ],
@@ -204,7 +226,7 @@ export function createToken() {
 }
 
 /** @param {Api['Token']} token */
-export const revokeToken = ({id, user}) => actionButton({
+export const revokeToken = ({id, user}) => (may(ALTER) || user === session.me?.user?.name || isOfTeam(user) ? actionButton({
   label: 'Revoke',
   title: `Revoke the token ${id}`,
   about: `Whatever logs in as ${user} with it is refused within five seconds. That may be a console, even this one.`,
@@ -213,7 +235,7 @@ export const revokeToken = ({id, user}) => actionButton({
   request: (_, requestId) => ({id, requestId}),
   command: () => quorate('token revoke', [id]),
   done: ({revoked}) => (revoked ? 'Revoked the token.' : 'The token was gone already.'),
-}, 'small');
+}, 'small') : nothing);
 
 const UNITS = ['', 'KiB', 'MiB', 'GiB'];
 

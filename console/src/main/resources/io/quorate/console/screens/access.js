@@ -1,15 +1,16 @@
-// Who may do what: users, rules, tokens, quotas and the audit log. Whoever may not alter the cluster sees their own.
+// Who may do what: users, rules, tokens, quotas, issuers and the audit log. An auditor sees all of it, a team's
+// administrator its namespaces, and every other user its own.
 import {quorate} from '../core/commands.js';
-import {bytes, count, duration, moment, sentence} from '../core/format.js';
+import {bytes, count, duration, moment, plural, sentence} from '../core/format.js';
 import {html, nothing, verbatim} from '../core/html.js';
 import {now} from '../core/live.js';
 import {query} from '../core/query.js';
 import {param, setParams} from '../core/router.js';
-import {may, session} from '../core/session.js';
+import {isForeign, may, session} from '../core/session.js';
 import {choices, command, filter, heading, none, notice, panel, status, tag} from '../ui/parts.js';
 import {busy, empty, loaded} from '../ui/states.js';
 import {paged, table} from '../ui/table.js';
-import {addRule, addUser, changeUser, createToken, OPERATIONS, operationOf, removeRule, removeUser, resourceOf, revokeToken, ruleInWords, setMode, setPassword, setQuota} from './access-actions.js';
+import {addRule, addUser, changeUser, createToken, OPERATIONS, operationOf, removeRule, removeUser, resourceOf, revokeToken, ruleInWords, setMode, setPassword, setQuota, teams} from './access-actions.js';
 import {auditLog} from './audit.js';
 
 /** @type {Record<string, [import('../ui/parts.js').Tone, string]>} */
@@ -27,17 +28,36 @@ export function access() {
   if (!me || manages === undefined) {
     return html`${head}<div class="panel">${me ? busy() : loaded(query('GET /v1/whoami', {}), busy)}</div>`;
   }
+  const oversees = manages || me.auditor;
+  const lists = oversees || teams().length > 0;
   /** @type {[string, string, () => View][]} */
-  const views = manages
-    ? [['users', 'Users', users], ['rules', 'Rules', rules], ['tokens', 'Tokens', () => tokens('')], ['quotas', 'Quotas', quotas]]
-    : [['rules', 'Your rules', () => ownRules(me)], ['tokens', 'Your tokens', () => tokens(me.user?.name ?? '')], ['quotas', 'Your quota', () => ownQuota(me)]];
-  views.push(['audit', 'Audit log', auditLog]);
+  const views = lists
+    ? [['users', 'Users', users], ['rules', 'Rules', rules], ['tokens', 'Tokens', () => tokens('')]]
+    : [['rules', 'Your rules', () => ownRules(me)], ['tokens', 'Your tokens', () => tokens(me.user?.name ?? '')]];
+  /** @type {typeof views} */
+  const others = oversees ? [['quotas', 'Quotas', quotas], ['issuers', 'Issuers', issuers]] : [['quotas', 'Your quota', () => ownQuota(me)]];
+  views.push(...others, ['audit', 'Audit log', auditLog]);
   return html`
     ${head}
-    ${question(manages)}
+    ${manages ? nothing : office(me)}
+    ${question(lists)}
     <div>${choices('View', 'view', views.map(([value, word]) => [value, word]), {cursor: '', name: ''})}</div>
     ${(views.find(([value]) => value === param('view')) ?? views[0])?.[2]()}`;
 }
+
+/** @param {Api['WhoAmIResponse']} me */
+function office({auditor}) {
+  if (teams().length > 0) {
+    return notice('info', html`You manage the users and the allowing rules of the names that begin with ${teams().map((prefix, at) => html`${at > 0 ? ' or ' : ''}<code>${prefix}</code>`)}`);
+  }
+  return auditor ? notice('info', 'You are an auditor: you see all users and rights, and change none.') : nothing;
+}
+
+/** Whether the user has any use for the buttons that change users and rules. */
+const changes = () => Boolean(may({operation: 'alter'})) || teams().length > 0;
+
+/** @template T @param {boolean} offered @param {(row: T) => View} cell @returns {import('../ui/table.js').Column<T>[]} */
+const actions = (offered, cell) => (offered ? [{title: 'Actions', kind: 'actions', cell}] : []);
 
 /** "May ann write to orders?" @param {boolean} manages only then may the user ask about others */
 function question(manages) {
@@ -96,19 +116,40 @@ const tools = action => html`${filter('User begins with', 'name')}${action}`;
 /** @param {string} principal */
 const who = principal => (principal === '*' ? html`<span class="muted nowrap">every user</span>` : html`<span class="bounded">${principal}</span>`);
 
+/** Another party vouches for a name with a colon. @param {string} name */
+function kindOf(name) {
+  const [party, kind] = name.split(':');
+  return kind === undefined ? nothing : tag(party === 'dn' ? 'certificate' : kind === 'role' ? 'role' : 'single sign-on');
+}
+
+/** @param {Api['User']} user */
+const administeredBy = ({name}) => (query('GET /v1/namespaces', {}).data?.namespaces ?? []).filter(({administrators}) => administrators.includes(name));
+
+/** @param {Api['User']} user */
+function rightsOf(user) {
+  const offices = [user.administrator && 'administrator', user.auditor && 'auditor', ...administeredBy(user).map(({prefix}) => `administers ${prefix}`)].filter(word => word !== false);
+  return offices.length > 0 ? offices.map(word => html`<div>${tag(word, 'accent')}</div>`) : html`<span class="muted nowrap">by rules</span>`;
+}
+
+/** A team's administrator cannot change a user with an office. @param {Api['User']} user */
+function userActions(user) {
+  const manageable = teams().some(prefix => user.name.startsWith(prefix)) && !isForeign(user.name) && !user.administrator && !user.auditor && administeredBy(user).length === 0;
+  return may({operation: 'alter'}) || manageable ? html`${changeUser(user)}${setPassword(user.name, 'small')}${removeUser(user.name)}` : nothing;
+}
+
 const users = () => panel('Users', loaded(query('GET /v1/users', {}), ({users: all}) => listOf('user', all, {
   userOf: user => user.name,
   key: user => user.name,
   without: empty('No users yet', 'Create an administrator before you switch security on:', quorate('user add', ['admin'], {admin: true})),
   columns: [
-    {title: 'User', cell: user => html`<div class="nowrap">${who(user.name)} ${user.name === session.me?.user?.name ? tag('you') : nothing}</div>`},
+    {title: 'User', cell: user => html`<div class="nowrap">${who(user.name)} ${kindOf(user.name)} ${user.name === session.me?.user?.name ? tag('you') : nothing}</div>`},
     {title: 'State', cell: user => (user.disabled ? status('idle', 'Disabled') : status('ok', 'Enabled'))},
-    {title: 'Rights', cell: user => (user.administrator ? tag('administrator', 'accent') : html`<span class="muted nowrap">by rules</span>`)},
+    {title: 'Rights', cell: rightsOf},
     {title: 'Password', cell: ({passwords}) => (passwords === 0 ? none : passwords === 1 ? 'set' : 'new and previous')},
     {title: 'Names in certificates', kind: 'wide', cell: ({sans}) => (sans.length === 0 ? none : sans.map(san => html`<div><code>${san}</code></div>`))},
-    {title: 'Actions', kind: 'actions', cell: user => html`${changeUser(user)}${setPassword(user.name, 'small')}${removeUser(user.name)}`},
+    ...actions(changes(), userActions),
   ],
-})), {tools: tools(addUser())});
+})), {tools: tools(changes() ? addUser() : nothing)});
 
 /** @type {import('../ui/table.js').Column<Api['Acl']>[]} */
 const RULE_COLUMNS = [
@@ -128,8 +169,8 @@ const ruleList = (all, columns, user) => listOf('rule', all, {
 
 function rules() {
   /** @type {typeof RULE_COLUMNS} */
-  const columns = [...RULE_COLUMNS, {title: 'Actions', kind: 'actions', cell: removeRule}];
-  return panel('Rules', loaded(query('GET /v1/acls', {}), ({acls}) => ruleList(acls, columns, 'USER')), {note: 'A rule that denies wins', tools: tools(addRule())});
+  const columns = [...RULE_COLUMNS, ...actions(changes(), removeRule)];
+  return panel('Rules', loaded(query('GET /v1/acls', {}), ({acls}) => ruleList(acls, columns, 'USER')), {note: 'A rule that denies wins', tools: tools(changes() ? addRule() : nothing)});
 }
 
 /** @param {Api['WhoAmIResponse']} me */
@@ -166,8 +207,28 @@ const quotas = () => panel('Quotas', loaded(query('GET /v1/quotas', {}), ({quota
   userOf: quota => quota.principal,
   key: quota => quota.principal,
   without: empty('No quotas', 'A quota keeps one user from slowing the others down. This sets the default:', quorate('quota set', ['*'], {'write-bytes': '10MiB'})),
-  columns: [...QUOTA_COLUMNS, {title: 'Actions', kind: 'actions', cell: setQuota}],
-})), {note: 'On each node', tools: tools(setQuota())});
+  columns: [...QUOTA_COLUMNS, ...actions(Boolean(may({operation: 'alter'})), setQuota)],
+})), {note: 'On each node', tools: tools(may({operation: 'alter'}) ? setQuota() : nothing)});
+
+/** @param {Api['Issuer']} issuer */
+const keysOf = ({keys, fixedKeys, warnings}) => html`
+  ${status(keys.length === 0 ? 'bad' : warnings.length > 0 ? 'warn' : 'ok', keys.length === 0 ? 'No keys, so no token logs in' : `${plural(keys.length, 'key')}, ${fixedKeys ? 'fixed' : 'fetched'}`)}
+  <div class="note bounded">${keys.map(key => `${key.id || key.thumbprint} (${key.algorithm})`).join(', ')}</div>
+  ${warnings.map(warning => html`<div>${sentence(warning)}</div>`)}`;
+
+const issuers = () => panel('Issuers', loaded(query('GET /v1/issuers', {}), ({issuers: rows}) => (rows.length === 0
+  ? empty('No issuers', 'With an issuer of OpenID Connect, people and pods log in as they do elsewhere:', quorate('issuer add', ['NAME'], {url: 'URL', audience: 'AUDIENCE'}))
+  : table({
+    label: 'issuers',
+    rows,
+    key: issuer => issuer.name,
+    columns: [
+      {title: 'Issuer', cell: ({name, settings}) => html`${name}<div class="note bounded">${settings?.url}</div>`},
+      {title: 'Audience', cell: ({settings}) => html`<span class="bounded">${settings?.audience}</span>`},
+      {title: 'Claims', cell: ({settings}) => html`<div class="bounded">user: <code>${settings?.userClaim || 'sub'}</code></div><div class="bounded">roles: ${settings?.rolesClaim ? html`<code>${settings.rolesClaim}</code>` : none}</div>`},
+      {title: 'Keys', kind: 'wide', cell: keysOf},
+    ],
+  }))), {note: 'Changed with quorate issuer'});
 
 /** @param {Api['WhoAmIResponse']} me */
 function ownQuota({quota, user}) {

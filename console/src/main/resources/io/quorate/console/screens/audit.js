@@ -6,6 +6,7 @@ import {link, param} from '../core/router.js';
 import {choices, filter, none, panel, status} from '../ui/parts.js';
 import {empty, loaded, needs} from '../ui/states.js';
 import {pager, table} from '../ui/table.js';
+import {ruleInWords} from './access-actions.js';
 import {searchRecords} from './record.js';
 
 const TOPIC = '@audit';
@@ -42,6 +43,32 @@ function fieldsOf({value}) {
   }
 }
 
+/** The log has the arguments of an action in protobuf's text format: `name: value`, and `name { ... }` around a message. */
+const ARGUMENT = / ?(?:(\w+): (?:"((?:[^"\\]|\\.)*)"|([\w.+-]+))|(\w+) \{( \})?|\})/gy;
+const CONSTANT = /^(ACL_OPERATION|RESOURCE_KIND|SECURITY_MODE)_/;
+
+/** That format writes each byte beyond ASCII as three octal digits. @param {string} text */
+const unescaped = text => new TextDecoder().decode(Uint8Array.from(
+  text.replace(/\\([0-7]{3})|\\(["'\\])/g, (_, octal, sign) => sign ?? String.fromCharCode(parseInt(octal, 8))),
+  char => char.charCodeAt(0)));
+
+/** Other texts, such as the cause of a refusal, stay as they are. @param {Partial<Record<string, string>>} event */
+function detailOf({detail = '', action}) {
+  const found = [...detail.matchAll(ARGUMENT)];
+  if (detail === '' || found.map(([all]) => all).join('') !== detail) {
+    return detail || none;
+  }
+  const fields = found.map(([, name, text, word, message]) => ({name: name ?? message, value: text === undefined ? word : unescaped(text), isText: text !== undefined}));
+  if (action === 'AddAcls' || action === 'RemoveAcls') {
+    const {principal = '', name = '', deny, prefix, operation, resource_kind: resourceKind} = Object.fromEntries(fields.map(field => [field.name, field.value]));
+    return ruleInWords({principal, name, operation, resourceKind, deny: Boolean(deny), prefix: Boolean(prefix)});
+  }
+  return fields.filter(({name}) => name).map(({name = '', value, isText}, at, all) => {
+    const shown = value === undefined ? ':' : isText ? html` <code>${value}</code>` : ` ${value.replace(CONSTANT, '').replaceAll('_', ' ').toLowerCase()}`;
+    return html`${at === 0 ? '' : all[at - 1]?.value === undefined ? ' ' : ', '}<span class="muted">${name.replaceAll('_', ' ')}</span>${shown}`;
+  });
+}
+
 /** @param {Api['TopicRecord'][]} records */
 const eventTable = records => table({
   label: 'Audit log',
@@ -53,6 +80,6 @@ const eventTable = records => table({
     {title: 'Outcome', cell: ({event}) => html`${status(...(OUTCOMES.get(event.outcome ?? '') ?? ['idle', 'Unknown']))}${Number(event.count) > 1 ? html`<div class="note">${count(Number(event.count))} times</div>` : nothing}`},
     {title: 'User', cell: ({event}) => html`${event.user || none}<div class="note">${event.address}</div>`},
     {title: 'Action', cell: ({event}) => html`${event.action}<div class="note bounded">${event.resource}</div>`},
-    {title: 'Detail', kind: 'wide', cell: ({event}) => html`${event.detail || none}<div class="note">${[event.credential, event.node && `node ${event.node}`].filter(Boolean).join(' · ')}</div>`},
+    {title: 'Detail', kind: 'wide', cell: ({event}) => html`${detailOf(event)}<div class="note">${[event.credential, event.node && `node ${event.node}`].filter(Boolean).join(' · ')}</div>`},
   ],
 });
