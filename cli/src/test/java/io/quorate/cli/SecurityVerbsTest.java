@@ -223,6 +223,20 @@ class SecurityVerbsTest {
     }
 
     @Test
+    @DisplayName("an auditor is listed as one and lists the users, until it loses the flag")
+    void auditor() throws Exception {
+        ok("user add ida --auditor --no-password");
+        ok("cert client ida");
+        String ida = " --cert-file certs/user-ida.crt --key-file certs/user-ida.key";
+
+        says(0, "ida\tenabled\tauditor\t0", "user list" + ida);
+        says(0, "the user is an auditor", "acl check ida --operation read --topic @audit" + ida);
+        ok("user set ida --no-auditor");
+        says(0, "ida\tenabled\tuser\t0", "user list");
+        ok("user remove ida");
+    }
+
+    @Test
     @DisplayName("a change of a quota keeps the limits that it does not name")
     void quotas() throws Exception {
         ok("user add carol --no-password");

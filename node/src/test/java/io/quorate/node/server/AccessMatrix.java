@@ -15,8 +15,10 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.reflection.v1.ServiceResponse;
 import io.quorate.node.testing.Await;
+import io.quorate.v1.IssuerServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.wire.oidc.RefusedTokens;
 import io.quorate.wire.tls.CertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,6 +80,9 @@ final class AccessMatrix {
     private final Map<String, Guest> withoutLogin = new LinkedHashMap<>();
     private final Map<String, Guest> withoutHandshake = new LinkedHashMap<>();
     private final Map<String, Guest> users = new LinkedHashMap<>();
+    private final Map<String, Guest> roles = new LinkedHashMap<>();
+    private final List<Map.Entry<String, String>> refusedTokens;
+    private final Guest calledAdmin;
     private final Guest auditor;
     private final Guest teamLead;
     private final Guest certified;
@@ -111,6 +116,23 @@ final class AccessMatrix {
         teamLead = cluster.team("team.");
         teamLead.ask(TopicServiceGrpc.getCreateTopicMethod(), "{topic: team.orders}")
                 .value();
+        cluster.admin
+                .send(IssuerServiceGrpc.getAddIssuerMethod(), cluster.issuer.request())
+                .get()
+                .value();
+        for (String row : List.of(
+                "{administrator: true, user: '" + RefusedTokens.ROLE + "'}",
+                "{user: '" + RefusedTokens.DISABLED + "'}")) {
+            cluster.admin.ask(SecurityServiceGrpc.getCreateUserMethod(), row).value();
+        }
+        cluster.admin
+                .ask(
+                        SecurityServiceGrpc.getAlterUserMethod(),
+                        "{disabled: true, user: '" + RefusedTokens.DISABLED + "'}")
+                .value();
+        refusedTokens =
+                List.copyOf(RefusedTokens.of(cluster.issuer, now.toEpochMilli()).entrySet());
+        calledAdmin = cluster.role("nobody");
         distinguished = cluster.showing("/O=Acme/CN=Zoë 100%");
         distinguishedWithoutRights = cluster.showing("/O=Acme/CN=admin");
         withoutLogin.put("subject of no user", cluster.showing("/CN=admin"));
@@ -238,6 +260,9 @@ final class AccessMatrix {
         List<Executable> checks = new ArrayList<>();
         String forStrangers = row.needs().equals("nothing") ? Guest.OK : UNAUTHENTICATED;
         withoutLogin.forEach((kind, caller) -> checks.add(expect(kind, request, caller, forStrangers::equals)));
+        // One login serves all methods, so the rows take turns with these tokens.
+        Map.Entry<String, String> token = refusedTokens.get(rows.indexOf(row) % refusedTokens.size());
+        checks.add(expect(token.getKey(), request, cluster.stranger.withToken(token.getValue()), forStrangers::equals));
         withoutHandshake.forEach(
                 (kind, caller) -> checks.add(expect(kind, request, caller, Guest.NO_CONNECTION::equals)));
         for (String right : row.rights()) {
@@ -256,6 +281,12 @@ final class AccessMatrix {
                     || FOR_AUDITORS.matcher(row.name()).matches();
             checks.add(expect("auditor", request, auditor, servedIf(audits)));
             checks.add(expect("auditor at the leader", request, cluster.direct(auditor), servedIf(audits)));
+            Guest role = roles.computeIfAbsent(
+                    row.needs(),
+                    absent -> cluster.role("r" + roles.size(), row.rights().toArray(String[]::new)));
+            checks.add(expect("role with the rights", request, role, SERVED.asMatchPredicate()));
+            checks.add(expect("role at the leader", request, cluster.direct(role), SERVED.asMatchPredicate()));
+            checks.add(expect("issuer's user called admin", request, calledAdmin, DENIED::equals));
             checks.add(expect("subject without rights", request, distinguishedWithoutRights, DENIED::equals));
         }
         Assertions.assertAll(row.toString(), checks);

@@ -17,9 +17,12 @@ import io.quorate.v1.ReadResponse;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
 import io.quorate.v1.WatchClusterRequest;
+import io.quorate.wire.oidc.RefusedTokens;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -336,6 +339,36 @@ class AccessMatrixTest {
         assertEquals(
                 Guest.OK,
                 auditor.ask(LogServiceGrpc.getReadMethod(), "{topic: '@audit'}").outcome());
+    }
+
+    @Test
+    @DisplayName("refuses each flawed token of an issuer, and serves a role that administers a namespace, at each node")
+    void issuedTokens() {
+        Guest role = cluster.role("yard");
+        admin.ask(
+                        NamespaceServiceGrpc.getCreateNamespaceMethod(),
+                        "{prefix: yard., administrators: ['corp:role:yard']}")
+                .value();
+        Map<String, String> flawed =
+                RefusedTokens.of(cluster.issuer, Instant.now().toEpochMilli());
+
+        for (int node = 1; node <= 3; node++) {
+            Guest there = cluster.at(node, role);
+            String user = "yard." + node;
+            flawed.forEach((flaw, token) -> assertEquals(
+                    List.of("UNAUTHENTICATED", "UNAUTHENTICATED"), createUsers(there.withToken(token), user), flaw));
+            assertEquals(List.of(Guest.OK, Guest.OK), createUsers(there, user));
+            assertEquals(List.of(DENIED, DENIED), createUsers(there, user.replace("yard", "hall")));
+        }
+    }
+
+    /** Returns the outcomes over gRPC and HTTP. */
+    private static List<String> createUsers(Guest caller, String name) {
+        var overHttp = caller.fetch("POST", "/v1/users", "{\"user\": \"" + name + "h\"}");
+        return List.of(
+                caller.ask(SecurityServiceGrpc.getCreateUserMethod(), "{user: " + name + "g}")
+                        .outcome(),
+                overHttp.join().outcome());
     }
 
     private static List<String> eventsWith(int partition, String... parts) {

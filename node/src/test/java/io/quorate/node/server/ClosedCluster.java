@@ -15,6 +15,7 @@ import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.wire.oidc.TestIssuer;
 import io.quorate.wire.tls.CertifiedKey;
 import io.quorate.wire.tls.Trust;
 import java.net.InetSocketAddress;
@@ -42,6 +43,7 @@ final class ClosedCluster implements AutoCloseable {
     final Guest stranger;
 
     final Guest admin;
+    final TestIssuer issuer = new TestIssuer();
     private final Path directory;
     private final int follower;
     private final List<TlsConfig> tls = new ArrayList<>();
@@ -106,13 +108,24 @@ final class ClosedCluster implements AutoCloseable {
 
     /** Creates a user with rights such as "read topic orders", and logs in with a token. */
     Guest user(String name, String... rights) {
+        create(name, rights);
+        return token(name, 0);
+    }
+
+    /** Creates a role of {@link #issuer} with such rights, and logs in as a user who has no row, and the name "admin". */
+    Guest role(String name, String... rights) {
+        create("'corp:role:" + name + "'", rights);
+        return stranger.withToken(
+                issuer.token("admin", Instant.now().plusSeconds(3_600).toEpochMilli(), name));
+    }
+
+    private void create(String name, String... rights) {
         admin.ask(SecurityServiceGrpc.getCreateUserMethod(), "{user: " + name + "}")
                 .value();
         for (String right : rights) {
             admin.ask(SecurityServiceGrpc.getAddAclsMethod(), rule(name, right, false))
                     .value();
         }
-        return token(name, 0);
     }
 
     /** Creates a namespace, and its administrator with the name "lead" in it. */
