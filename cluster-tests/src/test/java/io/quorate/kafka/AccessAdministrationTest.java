@@ -11,6 +11,7 @@ import static org.apache.kafka.common.resource.ResourceType.TOPIC;
 import static org.apache.kafka.common.resource.ResourceType.TRANSACTIONAL_ID;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -36,6 +37,7 @@ import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
 import org.apache.kafka.common.acl.AclBinding;
@@ -49,6 +51,9 @@ import org.apache.kafka.common.errors.ResourceNotFoundException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.errors.UnacceptableCredentialException;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
@@ -313,6 +318,31 @@ class AccessAdministrationTest {
         } finally {
             List.of("crew.api", "crew.root", "bank").forEach(kafka.security::deleteUser);
         }
+    }
+
+    @Test
+    @DisplayName("keeps the role that administers a namespace when the node passes its change on to the leader")
+    void roleOfTeam() {
+        kafka.security.createUser(NewUser.named("corp:role:yard"));
+        kafka.cluster.client().namespaces().create("yard.", NamespaceChange.NONE.withAdministrator("corp:role:yard"));
+        ApiMessage create = ApiRights.rowsIn("yard.", Uuid.ZERO_UUID).stream()
+                .filter(row -> row.api() == ApiMessageType.CREATE_ACLS)
+                .findFirst()
+                .orElseThrow()
+                .sample()
+                .apply(3);
+
+        try (RawClient role = kafka.connectInRole(kafka.addIssuer(), "yard")) {
+            assertNull(role.call(create, 3, CreateAclsResponseData.class)
+                    .results()
+                    .get(0)
+                    .errorMessage());
+        }
+
+        assertTrue(kafka.security
+                .check("yard.other", Operation.READ, Resource.topic("yard.orders"))
+                .allowed());
+        kafka.security.deleteUser("yard.other");
     }
 
     private static AclBinding acl(

@@ -14,10 +14,13 @@ import io.quorate.client.security.Operation;
 import io.quorate.client.security.Quota;
 import io.quorate.client.security.Resource;
 import io.quorate.client.security.Rule;
+import io.quorate.client.security.UserChange;
 import io.quorate.kafka.ApiRights.Row;
 import io.quorate.live.Await;
 import io.quorate.live.Pauses;
 import io.quorate.node.api.KafkaListener.Protocol;
+import io.quorate.wire.oidc.RefusedTokens;
+import io.quorate.wire.oidc.TestIssuer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -239,6 +242,37 @@ class CallerMatrixTest {
                 }
             }
         }
+    }
+
+    @Test
+    @DisplayName("serves an issuer's user by the rights of its role in each API, and takes no token with a flaw")
+    void roles() {
+        TestIssuer issuer = kafka.addIssuer();
+        kafka.security.createUser(NewUser.named(RefusedTokens.ROLE).withAdministrator(true));
+        Stream.of("corp:role:all", "corp:role:none", RefusedTokens.DISABLED)
+                .forEach(name -> kafka.security.createUser(NewUser.named(name)));
+        kafka.security.alterUser(RefusedTokens.DISABLED, UserChange.NONE.withDisabled(true));
+        kafka.security.addRules(rows.stream()
+                .flatMap(row -> row.rights().stream())
+                .distinct()
+                .map(right -> ApiRights.allow("corp:role:all", right))
+                .toList());
+
+        try (RawClient entitled = kafka.connectInRole(issuer, "all");
+                RawClient withoutRights = kafka.connectInRole(issuer, "none")) {
+            for (Row row : rows) {
+                assertServedIf(true, row, entitled);
+                assertServedIf(row.rights().isEmpty(), row, withoutRights);
+            }
+        }
+        RefusedTokens.of(issuer, System.currentTimeMillis()).forEach((flaw, token) -> {
+            try (RawClient client = kafka.connect()) {
+                assertEquals(
+                        Set.of(Errors.SASL_AUTHENTICATION_FAILED),
+                        errorsIn(SecuredKafka.showBearer(client, token)),
+                        flaw);
+            }
+        });
     }
 
     private static void assertServedIf(boolean entitled, Row row, RawClient caller) {

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.client.security.IssuerSettings;
 import io.quorate.client.security.NewUser;
 import io.quorate.client.security.SecurityAdmin.Mode;
 import io.quorate.live.Await;
@@ -246,17 +245,7 @@ class LoginTest {
     @Test
     @DisplayName("takes an issuer's token by OAUTHBEARER, announces its end, and takes the roles of the next one")
     void issuer() {
-        TestIssuer issuer = new TestIssuer();
-        kafka.cluster
-                .client()
-                .issuers()
-                .add(
-                        TestIssuer.NAME,
-                        IssuerSettings.NONE
-                                .withUrl(issuer.url)
-                                .withAudience(TestIssuer.AUDIENCE)
-                                .withRolesClaim("roles")
-                                .withKeys(issuer.keySet()));
+        TestIssuer issuer = kafka.addIssuer();
         kafka.cluster.createTopic("tills", 1);
         kafka.security.createUser(NewUser.named("corp:role:staff"));
         kafka.security.createUser(NewUser.named("corp:role:ops").withAdministrator(true));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.Tls;
 import io.quorate.client.TopicReader;
+import io.quorate.client.security.IssuerSettings;
 import io.quorate.client.security.NewUser;
 import io.quorate.client.security.SecurityAdmin;
 import io.quorate.live.Await;
@@ -16,6 +17,7 @@ import io.quorate.node.api.KafkaListener.Protocol;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
+import io.quorate.wire.oidc.TestIssuer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -111,6 +113,36 @@ final class SecuredKafka implements AutoCloseable {
         var login = new SaslAuthenticateRequestData().setAuthBytes(message.getBytes(UTF_8));
         assertNull(client.call(login, 2, SaslAuthenticateResponseData.class).errorMessage());
         return client;
+    }
+
+    /** Returns an issuer whose tokens the cluster takes from now on. */
+    TestIssuer addIssuer() {
+        TestIssuer issuer = new TestIssuer();
+        cluster.client()
+                .issuers()
+                .add(
+                        TestIssuer.NAME,
+                        IssuerSettings.NONE
+                                .withUrl(issuer.url)
+                                .withAudience(TestIssuer.AUDIENCE)
+                                .withRolesClaim("roles")
+                                .withKeys(issuer.keySet()));
+        return issuer;
+    }
+
+    /** Connects as a user of the issuer who has no row, and the name "admin". */
+    RawClient connectInRole(TestIssuer issuer, String role) {
+        RawClient client = connect();
+        assertNull(showBearer(client, issuer.token("admin", System.currentTimeMillis() + 3_600_000, role))
+                .errorMessage());
+        return client;
+    }
+
+    static SaslAuthenticateResponseData showBearer(RawClient client, String token) {
+        client.call(new SaslHandshakeRequestData().setMechanism("OAUTHBEARER"), 1, SaslHandshakeResponseData.class);
+        var login =
+                new SaslAuthenticateRequestData().setAuthBytes(("n,,\1auth=Bearer " + token + "\1\1").getBytes(UTF_8));
+        return client.call(login, 2, SaslAuthenticateResponseData.class);
     }
 
     RawClient showCertificateOf(String user) {
