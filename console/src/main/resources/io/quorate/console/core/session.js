@@ -54,7 +54,7 @@ async function identify() {
 }
 
 /** @param {Api['WhoAmIResponse']} me */
-const rightsOf = me => JSON.stringify([me.user?.name, me.user?.administrator, me.mode, me.acls]);
+const rightsOf = me => JSON.stringify([me.user?.name, me.user?.administrator, me.auditor, me.administeredNamespaces, me.mode, me.roles, me.acls]);
 
 /** Throws a Refusal if the login is wrong. @param {string} authorization the value of the header */
 export async function logIn(authorization) {
