@@ -45,7 +45,7 @@ public final class NamespaceVerb extends Verb {
         throw CliException.usage("no verb given", "quorate namespace --help lists them");
     }
 
-    private abstract static class RowVerb extends AdminVerb {
+    abstract static class RowVerb extends AdminVerb {
         RowVerb(CliContext context) {
             super(context);
         }
@@ -59,7 +59,7 @@ public final class NamespaceVerb extends Verb {
         }
     }
 
-    private abstract static class ChangeVerb extends RowVerb {
+    abstract static class ChangeVerb extends RowVerb {
         NamespaceChange change = NamespaceChange.NONE;
 
         @Option(
