@@ -312,7 +312,7 @@ describe('a record that the console writes', () => {
     await dialog.getByLabel('Name of header 1').fill('h');
     await dialog.getByLabel('Format of header 1').selectOption('Base64');
     await dialog.getByLabel('Value of header 1').fill('/w==');
-    await dialog.getByLabel('Partition').fill('2');
+    await dialog.getByRole('textbox', {name: /^Partition/}).fill('2');
     await press(dialog, 'Append');
 
     await see(page, 'Appended written/2@0.');
@@ -357,11 +357,12 @@ describe('a record that the console writes', () => {
 describe('a topic', () => {
   inBrowser('is found by a part of its name, and shows who reads it and its traffic', async page => {
     await open(page, 'topics', {name: 'RDER'});
-    assert.deepEqual(await table(page, 'Topics').getByRole('cell').getByRole('link').textContent(), 'orders');
+    assert.equal(await table(page, 'Topics').getByRole('cell').getByRole('link').textContent(), 'orders');
 
     await follow(page, 'orders');
 
     assert.equal(await table(page, 'Consumer groups').getByRole('row').nth(1).getByRole('link').first().textContent(), 'billing');
+    // No record has come for a while, so only the history can have a peak.
     await see(page.locator('.chart').first(), /peak [\d.]+ records\/s/);
   });
 });

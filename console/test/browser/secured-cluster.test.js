@@ -192,11 +192,11 @@ describe('a namespace', () => {
 
     await openAs(page, ada, '');
     await press(page, 'Change defaults');
-    await dialog.getByLabel('Partitions').fill('2');
+    await dialog.getByRole('textbox', {name: 'Partitions'}).fill('2');
     await press(dialog, 'Change defaults');
     await see(page, 'Changed the defaults.');
     await press(page, 'Create topic');
-    await dialog.getByLabel(/^Name/).fill('shop.orders');
+    await page.keyboard.type('orders');
     await press(dialog, 'Create topic');
     await see(page, '2 partitions of 3 replicas');
     await follow(page, 'Overview');

@@ -60,13 +60,15 @@ function compose({name: topic, partitions}, {label, subject, about, partition, r
     headers: requestId => ({'Idempotency-Key': requestId}),
     command: value => {
       const options = {input: 'json', repartition: !value('partition')};
+      if (isLong()) {
+        return `${quorate('append', [place(value)], options)} < FILE`;
+      }
       const {key, value: text, headers, ...more} = sent(value);
       // The command makes a record of each line, and might take a key or header for an option, or a backslash for an escape.
       const isPlain = typeof text === 'string' && /^[^\r\n]+$/.test(text) && !Object.values(more).some(each => each !== undefined)
-        && [key ?? 'none', ...headers.flatMap(header => [header.name, header.value])].every(each => /^\w[\w .:/-]*$/.test(each ?? ''));
+        && [key ?? 'none', ...headers.flatMap(header => [header.name, header.value])].every(each => /^\w[\w ./-]*$/.test(each ?? ''));
       const flags = isPlain ? {key, header: headers.map(header => `${header.name}=${header.value}`)} : options;
-      return isLong() ? `${quorate('append', [place(value)], options)} < FILE`
-        : `printf '%s\\n' ${quote(isPlain ? text : JSON.stringify(sent(value)))} | ${quorate('append', [place(value)], flags)}`;
+      return `printf '%s\\n' ${quote(isPlain ? text : JSON.stringify(sent(value)))} | ${quorate('append', [place(value)], flags)}`;
     },
     curl: value => (isLong() ? curl(route(value), {topic, partition: chosen(value)}).replace(/\S+$/, '@FILE') : undefined),
     done: (answer, value) => `Appended ${'baseOffset' in answer ? `${place(value)}@${answer.baseOffset}` : `${topic}/${answer.records[0]?.partition}@${answer.records[0]?.offset}`}.`,

@@ -27,7 +27,10 @@ const named = () => [...new Set(param('columns').split(',').filter(Boolean).map(
 export const showsFields = () => named().some(id => id.startsWith('value.'));
 
 /** @param {Row[]} rows */
-const chosen = rows => (param('columns') ? named() : ['time', 'key', ...(rows.some(row => kept(row, 'letter', () => deadLetter(row.headers))) ? ['cause'] : []), 'value']);
+const hasLetters = rows => rows.some(row => kept(row, 'letter', () => deadLetter(row.headers)));
+
+/** @param {Row[]} rows */
+const chosen = rows => (param('columns') ? named() : hasLetters(rows) ? ['key', 'cause', 'value'] : ['key', 'value']);
 
 /** A tail draws a thousand rows several times a second, and most of them are as they were. @type {WeakMap<Row, Map<string, any>>} */
 const drawn = new WeakMap();
@@ -140,7 +143,7 @@ function offers(rows) {
     const at = now.includes('value') ? now.indexOf('value') : now.length;
     const next = on ? now.filter(each => each !== id) : now.toSpliced(at, 0, id);
     const full = next.length > MAX_COLUMNS;
-    const set = () => full || setParams({columns: next.map(each => each.replace(/[,%]/g, encodeURIComponent)).join(',') || 'time'});
+    const set = () => full || setParams({columns: next.map(each => each.replace(/[,%]/g, encodeURIComponent)).join(',') || ','});
     return html`<button type="button" class="small" aria-pressed=${on} aria-disabled=${full} @click=${set}>${on ? icon('check') : icon('plus')}<span>${column(id)?.title}</span></button>`;
   };
   const group = (/** @type {string} */ label, /** @type {string[]} */ ids, /** @type {string} */ prefix) => {
@@ -149,6 +152,6 @@ function offers(rows) {
   };
   return html`
     <dl class="facts offers">
-      ${group('Record', [...OWN.keys()].filter(id => id !== timeId()), '')}${group('Fields of JSON', fields, 'value.')}${group('Headers', headers, 'header.')}
+      ${group('Record', [...OWN.keys()].filter(id => id !== timeId() && (id !== 'cause' || now.includes(id) || hasLetters(rows))), '')}${group('Fields of JSON', fields, 'value.')}${group('Headers', headers, 'header.')}
     </dl>`;
 }

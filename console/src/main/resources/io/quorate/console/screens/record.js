@@ -129,7 +129,7 @@ const deadLetterBox = (topic, record, letter) => html`
       ['Given up by', letter.by.slice(0, SHORT_CHARS)],
     ])}
     ${letter.trace ? html`<details><summary class="note">Stack trace</summary><pre class="hex" tabindex="0" role="group" aria-label="Stack trace">${letter.trace.slice(0, PART_BYTES).replaceAll('\r\n', '\n')}</pre></details>` : nothing}
-    <details><summary class="note">The headers that say so</summary>${headerList(record.headers.filter(header => !letter.own.includes(header)))}</details>
+    <details><summary class="note">Headers of the dead letter</summary>${headerList(record.headers.filter(header => !letter.own.includes(header)))}</details>
   </div>`;
 
 /** @param {Api['Topic']} topic @param {Api['TopicRecord']} record @param {Uint8Array} content */

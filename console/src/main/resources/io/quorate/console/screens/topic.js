@@ -7,7 +7,7 @@ import {go, link} from '../core/router.js';
 import {DURATION, limit, problemOfLimit, SIZE, written} from '../core/units.js';
 import {actionButton} from '../ui/action.js';
 import {chart} from '../ui/chart.js';
-import {explained, findings, health, silence, sizeOf} from '../ui/health.js';
+import {explained, findings, health, isEmpty, silence, sizeOf} from '../ui/health.js';
 import {icon} from '../ui/icons.js';
 import {figures, heading, none, panel, tag} from '../ui/parts.js';
 import {empty, loaded} from '../ui/states.js';
@@ -41,7 +41,7 @@ export function withUnit(name, stored = '0') {
   if (stored === LONGEST && !LIMITS.has(name)) {
     return 'no limit';
   }
-  const measure = LIMITS.get(name) ?? (stored === '0' ? undefined : /^(max\.batch|segment)\.bytes$/.test(name) ? SIZE : LAGS.test(name) || name === 'segment.ms' ? DURATION : undefined);
+  const measure = LIMITS.get(name) ?? (!/^[1-9]\d*$/.test(stored) ? undefined : name.endsWith('.bytes') ? SIZE : name.endsWith('.ms') ? DURATION : undefined);
   return !measure ? stored : stored === '0' ? '' : written(measure, stored);
 }
 
@@ -133,14 +133,17 @@ const SERIES = [
 /** @param {string} topic @param {Api['TopicSummary']} [summary] its rates are newer than the last point */
 function traffic(topic, summary) {
   const source = query('GET /v1/history', {topic, maxPoints: 180});
-  return panel('Traffic', loaded(source, ({points, stepMs, nowMs}) => html`<div class="charts three">${SERIES.map(([title, figure, format]) => chart({
-    title, format,
-    value: figure === 'readBytesPerSecond' ? points.at(-1)?.figures?.[figure] : summary?.[figure],
-    points: points.map(({timeMs, figures: all}) => ({timeMs: Number(timeMs), value: all?.[figure]})),
-    stepMs: Number(stepMs),
-    fromMs: Math.min(Number(points[0]?.timeMs ?? nowMs), Number(nowMs) - 60_000),
-    untilMs: Number(nowMs),
-  }))}</div>`), {note: silence(source.data?.coverage)});
+  const charts = (/** @type {Api['GetHistoryResponse']} */ {points, stepMs, nowMs}) => SERIES.map(([title, figure, format]) => {
+    const untilMs = Number(nowMs);
+    const value = figure === 'readBytesPerSecond' ? points.at(-1)?.figures?.[figure] : summary?.[figure];
+    return chart({
+      title, format, value, untilMs,
+      points: [...points.map(point => ({timeMs: Number(point.timeMs), value: point.figures?.[figure]})), {timeMs: untilMs, value}],
+      stepMs: Number(stepMs),
+      fromMs: Math.min(Number(points[0]?.timeMs ?? nowMs), untilMs - 60_000),
+    });
+  });
+  return panel('Traffic', loaded(source, past => html`<div class="charts three">${charts(past)}</div>`), {note: silence(source.data?.coverage)});
 }
 
 /** @param {string} topic */
@@ -159,7 +162,7 @@ function numbers(summary) {
   const lacking = summary.unmeasuredPartitions > 0 && `without ${plural(summary.unmeasuredPartitions, 'silent partition')}`;
   return figures([
     {label: 'Records', value: count(summary.records), note: lacking || 'that are kept'},
-    {label: 'Size', value: sizeOf(summary), note: lacking || 'of one copy'},
+    {label: 'Size', value: sizeOf(summary), note: lacking || (isEmpty(summary) ? '' : 'of one copy')},
     {label: 'Retention', value: retention(summary)},
   ]);
 }

@@ -106,7 +106,12 @@ export function ask(action) {
   open = {action, values, requestId: newRequestId()};
   draw();
   element()?.showModal();
-  /** @type {HTMLElement | null | undefined} */ (element()?.querySelector(action.editor ? 'textarea, input' : 'input, select, textarea'))?.focus();
+  const first = /** @type {HTMLElement | null | undefined} */ (element()?.querySelector(action.editor ? 'textarea, input' : 'input, select, textarea'));
+  first?.focus();
+  // The user goes on typing behind a given beginning, such as a namespace's prefix.
+  if (first instanceof HTMLInputElement && first.type === 'text') {
+    first.selectionStart = first.value.length;
+  }
   if (action.danger && action.preview && !action.fields?.some(each => each.required)) {
     void submit(open);
   }

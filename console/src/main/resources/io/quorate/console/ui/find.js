@@ -117,7 +117,7 @@ export function finder(screens) {
       </label>
       <ul id="found" role="listbox" aria-label="Matches" ?hidden=${matches.length === 0}>
         ${matches.map((match, at) => html`
-          <li id="found-${at}" role="option" aria-selected=${at === chosen} @click=${() => pick(match)}>${icon(match.icon)}<span>${marked(match.name, own.text.trim())}</span><span class="note">${match.kind}</span></li>`)}
+          <li id="found-${at}" role="option" aria-selected=${at === chosen} @click=${() => pick(match)}>${icon(match.icon)}<span>${marked(match.name, match.kind === 'List' ? '' : own.text.trim())}</span><span class="note">${match.kind}</span></li>`)}
       </ul>
       ${lack || matches.length === 0 ? html`<p class="muted">${lack || 'No name contains this.'}</p>` : nothing}
     </dialog>`;

@@ -41,7 +41,7 @@ export function recordEditor(draft, changed) {
   return html`
     <div class="field part">
       <span>Value</span>${formMenu(value, 'the value', 'Tombstone', changed, true)}
-      ${value.form === 'none' ? html`<p class="absent">The record gets no value. In a compacted topic, it deletes its key.</p>` : control(value, 'Value', changed)}
+      ${value.form === 'none' ? html`<p class="stand-in">The record gets no value. In a compacted topic, it deletes its key.</p>` : control(value, 'Value', changed)}
       ${problem(value) ?? remark(value)}
     </div>
     <div class="field part"><span>Key</span>${formMenu(key, 'the key', 'No key', changed)}${control(key, 'Key', changed, 'none')}${problem(key)}</div>
@@ -57,7 +57,7 @@ export function recordEditor(draft, changed) {
 /** @param {Part} part @param {string} label @param {() => void} changed @param {string} [absent] stands in a field of one line that has no value */
 function control(part, label, changed, absent) {
   if (part.form === 'kept') {
-    return html`<p class="absent">About ${bytes(part.kept?.text?.length ?? 0.75 * (part.kept?.base64?.length ?? 0))}, too much to edit here. It stays as it is.</p>`;
+    return html`<p class="stand-in">About ${bytes(part.kept?.text?.length ?? 0.75 * (part.kept?.base64?.length ?? 0))}, too much to edit here. It stays as it is.</p>`;
   }
   const onInput = (/** @type {FieldEvent} */ {target}) => {
     part.text = edited(part.text, target.value);
