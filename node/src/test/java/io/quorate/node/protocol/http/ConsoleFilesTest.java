@@ -49,6 +49,7 @@ class ConsoleFilesTest {
                         + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
                         + " require-trusted-types-for 'script'; trusted-types lit-html",
                 header(page, "Content-Security-Policy"));
+        assertResponse(node.send(SCRIPT), 200, "Policy: default-src 'none'; frame-ancestors 'none'\r\n");
         assertResponse(node.send("GET /"), 200, "Policy: default-src 'none'; frame-ancestors 'none'\r\n");
     }
 

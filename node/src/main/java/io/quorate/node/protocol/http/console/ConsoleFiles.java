@@ -110,12 +110,15 @@ public final class ConsoleFiles implements Extension {
             exchange.refuse(Problem.invalid(HttpStatus.NOT_FOUND_404, "path", message));
             return;
         }
-        exchange.response()
-                .getHeaders()
-                .put("Content-Security-Policy", POLICY)
-                // A site that has opened the console in a window cannot steer that window afterwards.
-                .put("Cross-Origin-Opener-Policy", "same-origin")
-                .put("Referrer-Policy", "same-origin");
+        // A script or style sheet runs under the policy of its page, so it keeps the short and stricter one of the API.
+        if (!name.endsWith(".js") && !name.endsWith(".css")) {
+            exchange.response()
+                    .getHeaders()
+                    .put("Content-Security-Policy", POLICY)
+                    // A site that has opened the console in a window cannot steer that window afterwards.
+                    .put("Cross-Origin-Opener-Policy", "same-origin")
+                    .put("Referrer-Policy", "same-origin");
+        }
         file.get().send(exchange);
     }
 
