@@ -55,7 +55,10 @@ const findingsPanel = all => (all.length > 0 ? panel('Findings', findings(all), 
 
 /** The findings about the groups that the user may describe. @returns {import('../ui/health.js').Finding[]} */
 function stuckGroups() {
-  const {data} = query('GET /v1/summaries/groups', {stuck: true, sort: 'LIST_ORDER_LAG', limit: 5});
+  const {data, error} = query('GET /v1/summaries/groups', {stuck: true, sort: 'LIST_ORDER_LAG', limit: 5});
+  if (error) {
+    return [{cause: 'groups-unwatched', severity: 'SEVERITY_INFO', sentence: 'it is not known whether any group is stuck', evidence: [error.message], remedy: '', nodeId: 0, partitions: []}];
+  }
   const groups = data?.groups.flatMap(({group}) => (group ? [group.name] : []));
   return data?.findings.map(finding => (finding.cause === 'groups-stuck' ? {...finding, groups} : finding)) ?? [];
 }

@@ -401,7 +401,11 @@ public final class GroupDiagnosis {
 
     private List<String> facts(List<GroupPartition> affected) {
         List<String> facts = new ArrayList<>();
-        affected.stream().limit(MAX_EVIDENCE).map(this::describe).forEach(facts::add);
+        affected.stream()
+                .sorted(Comparator.comparing(at -> !lags(at)))
+                .limit(MAX_EVIDENCE)
+                .map(this::describe)
+                .forEach(facts::add);
         if (affected.size() > MAX_EVIDENCE) {
             facts.add("and " + (affected.size() - MAX_EVIDENCE) + " more");
         }

@@ -13,6 +13,7 @@ import io.quorate.node.cluster.diagnosis.Finding.Severity;
 import io.quorate.node.cluster.diagnosis.Findings;
 import io.quorate.node.cluster.diagnosis.GroupDiagnosis;
 import io.quorate.node.cluster.diagnosis.TransactionDiagnosis;
+import io.quorate.node.text.ShellWords;
 import io.quorate.node.text.TimeSpan;
 import io.quorate.v1.DescribeGroupResponse;
 import io.quorate.v1.GroupPartition;
@@ -219,8 +220,12 @@ final class GroupList {
                                     ? ""
                                     : ": " + names + (stuck > shown ? " and " + (stuck - shown) + " more" : "")),
                     List.of(),
-                    "records wait, and the members do not commit them; `quorate explain --group GROUP` names the member"
-                            + " and the partitions");
+                    "records wait, and the members do not commit them; `quorate explain --group="
+                            + (shown == 0
+                                    ? "GROUP"
+                                    : ShellWords.argument(
+                                            response.getGroups(0).getGroup().getName()))
+                            + "` names the member and the partitions");
         }
         if (response.getMissingCoordinators() > 0) {
             findings.add(
