@@ -20,8 +20,8 @@ const isOfTeam = name => teams().some(prefix => name.startsWith(prefix));
 /** Only a user who may alter the cluster gets these fields. @param {Field[]} fields */
 const ofCluster = fields => (may(ALTER) ? fields : []);
 
-/** Holds a field to the user's namespaces. @returns {Partial<Field>} */
-const withinTeam = () => (may(ALTER) ? {} : {value: teams()[0], check: name => (isOfTeam(name) ? '' : `It must begin with ${teams().join(' or ')}`)});
+/** Holds a field to the user's namespaces. @param {string} rest behind the prefix, at the start @returns {Partial<Field>} */
+const withinTeam = rest => (may(ALTER) ? {} : {value: `${teams()[0]}${rest}`, check: name => (isOfTeam(name) ? '' : `It must begin with ${teams().join(' or ')}`)});
 
 /** What a user can do with each kind of resource. */
 export const OPERATIONS = {topic: ['write', 'read', 'describe', 'create', 'alter', 'delete'], group: ['read', 'describe', 'delete'], transaction: ['write', 'describe'], cluster: ['describe', 'alter']};
@@ -67,7 +67,7 @@ export function addRule() {
       ...ofCluster([{name: 'effect', label: 'Effect', options: [['allow', 'Allow'], ['deny', 'Deny']], half: true}]),
       {name: 'operations', label: 'Operations', value: 'read', required: true, pattern: `${any}(, ?${any})*`, hint: 'One or more of read, write, describe, create, alter, delete and all, with commas.'},
       {name: 'kind', label: 'On', options: may(ALTER) ? [...kinds, ['cluster', 'The cluster']] : kinds, half: true},
-      {name: 'name', label: 'Name', hint: 'orders* is all that begin with orders.', half: true, ...withinTeam()},
+      {name: 'name', label: 'Name', hint: 'orders* is all that begin with orders.', half: true, ...withinTeam('*')},
     ],
     route: 'POST /v1/acls',
     request: (value, requestId) => ({acls: operations(value).map(each => rule(value, each)), requestId}),
@@ -101,7 +101,7 @@ export const addUser = () => actionButton({
   title: 'Add a user',
   icon: 'plus',
   fields: [
-    {name: 'user', label: 'Name', required: true, hint: `Letters, digits and . _ @ -${may(ALTER) ? '; or dn:SUBJECT, ISSUER:user:NAME or ISSUER:role:NAME' : ''}`, ...withinTeam()},
+    {name: 'user', label: 'Name', required: true, hint: `Letters, digits and . _ @ -${may(ALTER) ? '; or dn:SUBJECT, ISSUER:user:NAME or ISSUER:role:NAME' : ''}`, ...withinTeam('')},
     {name: 'password', label: 'Password', type: 'password', hint: 'At least 8 characters. Without one, the user needs a token or a certificate.'},
     ...ofCluster([OFFICES.admin, OFFICES.auditor]),
   ],
