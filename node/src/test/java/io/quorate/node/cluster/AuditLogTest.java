@@ -13,6 +13,8 @@ import io.quorate.node.api.Marks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessChanges;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.seam.PeerMessage;
@@ -24,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -113,6 +116,21 @@ class AuditLogTest {
         assertEquals(Collections.nCopies(6, "done"), read(REFUSALS, "Trim", "outcome"));
         assertEquals(70, read(ACTIONS, "DeleteTopic", "user").size());
         assertEquals(List.of("bob"), read(ACTIONS, "CreateToken", "user"));
+    }
+
+    @Test
+    @DisplayName("gives all users of a namespace one share of its actions, because a team can add users")
+    void floodOfTeam() throws Exception {
+        SecuredCluster.change(cluster, new AccessChange.CreateNamespace(AccessChanges.limits("shop.", Map.of())));
+        cluster.run(2_000);
+        Security node = security(cluster.node(1));
+        for (int i = 10; i < 80; i++) {
+            node.audit(new AuditEvent(
+                    AuditEvent.Outcome.DONE, "shop." + i, "192.0.2.1", "Trim", "orders", "x".repeat(3_971)));
+        }
+
+        assertEquals(64, read(ACTIONS, "Trim", "user").size());
+        assertEquals(6, read(REFUSALS, "Trim", "user").size());
     }
 
     @Test

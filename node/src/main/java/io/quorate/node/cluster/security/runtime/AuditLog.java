@@ -14,6 +14,7 @@ import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Resource;
@@ -115,9 +116,16 @@ final class AuditLog {
             sums.add(event, node.time().millis());
             return false;
         }
-        boolean floods = shares.isUsedUp(event.user(), now()) && !isTrusted(event.user());
+        // A team's administrator can add users at will, so they have one share.
+        String holder = metadata.registry()
+                .access()
+                .namespaces()
+                .ofUser(event.user())
+                .map(Namespace::prefix)
+                .orElse(event.user());
+        boolean floods = shares.isUsedUp(holder, now()) && !isTrusted(event.user());
         String json = (floods ? refusals : actions).queue.add(event, node.time().millis(), 1);
-        shares.count(event.user(), json.length());
+        shares.count(holder, json.length());
         // This line remains if the node dies before the topic has the event.
         LOG.info("audit: {}", json);
         return true;
