@@ -206,6 +206,14 @@ groups:
           summary: A coordinator of consumer groups in {{ $labels.job }} nears its limit of {{ $labels.limit }}.
           runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#consumer-groups-near-a-limit
           console: /console/#/groups
+      - alert: QuorateNamespaceNearLimit
+        expr: max by (job, prefix, limit) (quorate_namespace_held / quorate_namespace_limit) >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The namespace {{ $labels.prefix }} of {{ $labels.job }} nears its limit of {{ $labels.limit }}.
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-namespace-near-a-limit
+          console: /console/#/
 
   - name: quorate-process
     rules:

@@ -10,6 +10,7 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 import io.quorate.internal.v1.AccessCommand;
+import io.quorate.internal.v1.IssuerCommand;
 import io.quorate.internal.v1.KnownPeers;
 import io.quorate.internal.v1.MetadataCommand;
 import io.quorate.internal.v1.NodeReport;
@@ -18,11 +19,14 @@ import io.quorate.internal.v1.RecoveryPlan;
 import io.quorate.internal.v1.RelayedGroupRequest;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.TransactionalId;
+import io.quorate.internal.v1.UsageReport;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.ErrorReason;
 import io.quorate.v1.FindCoordinatorRequest;
 import io.quorate.v1.GetStatusRequest;
+import io.quorate.v1.IssuerSettings;
+import io.quorate.v1.Namespace;
 import io.quorate.v1.ReadTopicRequest;
 import io.quorate.v1.SearchRequest;
 import io.quorate.v1.SecurityMode;
@@ -63,6 +67,10 @@ class ReleasedProtocolTest {
             StoredArchive.getDescriptor().getFile(),
             TransactionStatus.getDescriptor().getFile(),
             TransactionalId.getDescriptor().getFile(),
+            Namespace.getDescriptor().getFile(),
+            UsageReport.getDescriptor().getFile(),
+            IssuerSettings.getDescriptor().getFile(),
+            IssuerCommand.getDescriptor().getFile(),
             RelayedGroupRequest.getDescriptor().getFile(),
             KnownPeers.getDescriptor().getFile());
 

@@ -4,6 +4,7 @@ package io.quorate.manual.reference;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.quorate.client.TopicOptions;
+import io.quorate.client.security.NamespaceChange;
 import io.quorate.kafka.RawClient;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
@@ -36,6 +37,7 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
             "quorate_peer_round_trip_seconds",
             "quorate_follower_lag_seconds",
             "quorate_topic_live_bytes",
+            "quorate_namespace_limit",
             "quorate_feature_level",
             "quorate_disk_free_bytes");
 
@@ -56,6 +58,7 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
                             1,
                             3,
                             TopicOptions.NONE.withSettings(Map.of("cleanup.policy", "compact", "compaction", "on")));
+            cluster.client().namespaces().create("shop.", NamespaceChange.NONE);
             String metrics = Await.value("the nodes serve " + LATE_METRICS, LIMIT, () -> Optional.of(
                             cluster.nodes().stream()
                                     .map(node -> get(http, node, "/metrics").orElse(""))
