@@ -164,10 +164,12 @@ public enum Invariant {
     LIFE_KEEPS_TO_ITS_FOLDER,
     /** No node accepts a batch of a user, or delivers records to it, if the user never had the right. */
     SERVED_ONLY_WITH_THE_RIGHT,
-    /** Five seconds after a rule, token or user was revoked, no node serves records by it, even if it is cut off. */
+    /** Five seconds after a rule, token, key, role or user has ended, no node serves records by it, even if it is cut off. */
     REVOKED_WITHIN_FIVE_SECONDS,
     /** Outside its namespace, a team gains only the rights that others grant to it. */
     WITHIN_ITS_NAMESPACE,
+    /** A node that has let an issuer's token in does so until it expires or its key is withdrawn, also after a restart. */
+    LOGINS_SURVIVE_AN_OUTAGE_OF_THE_ISSUER,
     /** A user writes and reads no more at a node than its quota allows. */
     STAYS_WITHIN_ITS_QUOTA,
     /** No count of a namespace grows beyond its limit, and no node forgets a limit. */

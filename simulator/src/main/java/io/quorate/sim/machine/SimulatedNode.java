@@ -19,6 +19,7 @@ import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.door.Door;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.repair.ScrubSettings;
+import io.quorate.node.seam.IssuerCalls;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.check.ClusterChecker;
@@ -269,6 +270,11 @@ public final class SimulatedNode {
     public void secure(FirstAdministrator administrator) {
         PortsView ports = new PortsView(true, "require", "", OptionalLong.empty(), 0, 0, 0, 0, "", false, 0);
         security = new SecuritySetup(Optional.of(administrator), () -> ports);
+    }
+
+    /** Call it after {@link #secure}. */
+    public void reach(IssuerCalls issuers) {
+        security = security.withIssuers(issuers);
     }
 
     public boolean foundsWithoutOthers() {

@@ -25,7 +25,7 @@ import java.util.OptionalLong;
  * Creates one user, and then takes its access away and gives it back, again and again. It makes one change at a time,
  * and repeats each until it is acknowledged.
  */
-final class Administrator {
+class Administrator {
     static final String NAME = "admin";
 
     /** How a user logs in, and which rights it gets. */
@@ -35,6 +35,8 @@ final class Administrator {
         WITH_TOKEN,
         /** It has a foreign name, and no credential in the cluster. */
         WITH_CERTIFICATE,
+        /** See {@link IssuerAdministrator}. */
+        WITH_ISSUER,
         /** It may describe the topic, and write and read others. In half of the runs it is an auditor too. */
         WITHOUT_RIGHTS
     }
@@ -47,12 +49,12 @@ final class Administrator {
 
     private static final int LOOK_MILLIS = 50;
 
-    private final SimulatedUser user;
+    final SimulatedUser user;
     private final Role role;
     private final String topic;
-    private final Clients clients;
-    private final AuditChecker audit;
-    private final Prng prng;
+    final Clients clients;
+    final AuditChecker audit;
+    final Prng prng;
     private String tokenId = "";
     private int changes;
     private int leader;
@@ -81,20 +83,13 @@ final class Administrator {
         String password = "secret of " + user.name();
         audit.keepSecret(password);
         user.standing().onGrantSent();
-        Quota quota = user.quota();
         Optional<Password> stored = role == Role.WITH_CERTIFICATE ? Optional.empty() : Optional.of(hash(password));
         boolean auditor = role == Role.WITHOUT_RIGHTS && prng.nextInt(2) == 0;
         AccessChange create = new AccessChange.CreateUser(user.name(), false, auditor, stored, List.of());
-        AccessChange limit = new AccessChange.SetQuota(
-                user.name(),
-                OptionalLong.of(quota.writeBytesPerSecond()),
-                OptionalLong.of(quota.readBytesPerSecond()),
-                OptionalLong.empty(),
-                OptionalLong.empty());
         change(
                 Actions.createUser(user.name()),
                 create,
-                () -> change(Actions.SET_QUOTA, limit, () -> {
+                () -> change(Actions.SET_QUOTA, quotaFor(user.name()), () -> {
                     if (role == Role.WITH_PASSWORD) {
                         user.use(validKey(new Credentials.Password(user.name(), password)));
                         addFirstRules();
@@ -105,6 +100,21 @@ final class Administrator {
                         createToken(this::addFirstRules);
                     }
                 }));
+    }
+
+    AccessChange quotaFor(String principal) {
+        Quota quota = user.quota();
+        return new AccessChange.SetQuota(
+                principal,
+                OptionalLong.of(quota.writeBytesPerSecond()),
+                OptionalLong.of(quota.readBytesPerSecond()),
+                OptionalLong.empty(),
+                OptionalLong.empty());
+    }
+
+    /** The user or role that has the rules. */
+    String principal() {
+        return user.name();
     }
 
     private static SimulatedUser.Key validKey(Credentials credentials) {
@@ -128,7 +138,7 @@ final class Administrator {
         });
     }
 
-    private void addFirstRules() {
+    void addFirstRules() {
         List<Rule> rules = List.of(rule(Operation.WRITE, false), rule(Operation.READ, false));
         if (role == Role.WITHOUT_RIGHTS) {
             rules = List.of(
@@ -145,7 +155,7 @@ final class Administrator {
     }
 
     private Rule rule(Operation operation, boolean deny) {
-        return new Rule(user.name(), operation, Resource.topic(topic), false, deny);
+        return new Rule(principal(), operation, Resource.topic(topic), false, deny);
     }
 
     boolean isSetUp() {
@@ -166,7 +176,7 @@ final class Administrator {
         });
     }
 
-    private void revoke() {
+    void revoke() {
         int ways =
                 switch (role) {
                     case WITH_TOKEN -> 6;
@@ -182,7 +192,7 @@ final class Administrator {
         }
     }
 
-    private void removeRule(Operation operation) {
+    void removeRule(Operation operation) {
         List<Rule> rules = List.of(rule(operation, false));
         suspend(
                 user.rule(operation),
@@ -202,14 +212,14 @@ final class Administrator {
                 new AccessChange.RemoveRules(rules));
     }
 
-    private void disable() {
-        Action alter = Actions.alterUser(user.name());
+    void disable() {
+        Action alter = Actions.alterUser(principal());
         suspend(user.standing(), alter, enabling(false), alter, enabling(true));
     }
 
     private AccessChange enabling(boolean enabled) {
         return new AccessChange.AlterUser(
-                user.name(),
+                principal(),
                 Optional.of(enabled),
                 Optional.empty(),
                 Optional.empty(),
@@ -238,10 +248,13 @@ final class Administrator {
     }
 
     private void onRevoked(Validity validity, Runnable giveBack) {
-        long nowMillis = clients.time().nowMillis();
-        validity.onRevocationAcknowledged(nowMillis);
+        validity.onRevocationAcknowledged(clients.time().nowMillis());
+        giveBackLater(giveBack);
+    }
+
+    void giveBackLater(Runnable giveBack) {
         int forMillis = prng.nextInt(3) == 0 ? prng.nextInt(SHORT_REVOCATION_MILLIS_MAX) : LONG_REVOCATION_MILLIS;
-        await(nowMillis + forMillis, giveBack);
+        await(clients.time().nowMillis() + forMillis, giveBack);
     }
 
     private void await(long untilMillis, Runnable then) {
@@ -252,12 +265,12 @@ final class Administrator {
         }
     }
 
-    private void onGivenBack() {
+    void onGivenBack() {
         underWay = Optional.empty();
         revokeSoon();
     }
 
-    private void change(Action action, AccessChange change, Runnable then) {
+    void change(Action action, AccessChange change, Runnable then) {
         underWay = Optional.of(
                 "the administrator has not finished " + change.getClass().getSimpleName() + " for " + user.name());
         attempt(action, new AccessChange.Once(user.name() + "-" + ++changes, change), then);

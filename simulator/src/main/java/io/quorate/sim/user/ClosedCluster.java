@@ -72,16 +72,27 @@ public final class ClosedCluster implements Workload.Addition {
             add("bob", Administrator.Role.WITH_TOKEN);
         }
         add("eve", Administrator.Role.WITHOUT_RIGHTS);
+        if (prng.nextInt(2) == 0) {
+            SimulatedUser ivy = user(IssuerAdministrator.USER);
+            IssuerAdministrator issuer =
+                    new IssuerAdministrator(ivy, workload.topics().get(0), clients, audit, prng.split());
+            nodes.forEach(node -> node.reach(issuer));
+            users.add(new Actors(ivy, issuer));
+        }
     }
 
     private void add(String name, Administrator.Role role) {
+        SimulatedUser user = user(name);
+        users.add(new Actors(
+                user, new Administrator(user, role, workload.topics().get(0), clients, audit, prng.split())));
+    }
+
+    private SimulatedUser user(String name) {
         WorkloadOptions sizes = clients.options();
         long batchBytes =
                 BATCH_HEADER_BYTES + (sizes.recordsMax() + 1L) * (sizes.valueBytesMax() / 2 + RECORD_NAME_BYTES) / 2;
         long rate = BATCHES_PER_SECOND * batchBytes;
-        SimulatedUser user = new SimulatedUser(name, users.size() + 1, new Quota(rate, rate, 0, 0));
-        users.add(new Actors(
-                user, new Administrator(user, role, workload.topics().get(0), clients, audit, prng.split())));
+        return new SimulatedUser(name, users.size() + 1, new Quota(rate, rate, 0, 0));
     }
 
     @Override

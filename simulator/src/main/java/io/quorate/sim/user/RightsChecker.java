@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 
 /** Checks that nodes take and deliver records only with the right, or within five seconds after its end. */
 final class RightsChecker {
-    private static final long LIMIT_MILLIS = 5_000;
+    static final long LIMIT_MILLIS = 5_000;
 
     private final Clients clients;
 

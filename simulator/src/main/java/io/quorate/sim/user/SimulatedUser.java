@@ -13,7 +13,11 @@ import java.util.Optional;
 /** A user of a closed cluster, as its administrator and its clients know it. */
 final class SimulatedUser {
     /** A password, a token, or nothing beside the certificate. */
-    record Key(Credentials credentials, Validity validity) {}
+    record Key(Credentials credentials, Validity validity, Optional<IssuedToken> issued) {
+        Key(Credentials credentials, Validity validity) {
+            this(credentials, validity, Optional.empty());
+        }
+    }
 
     private final String name;
     private final int number;

@@ -16,6 +16,7 @@ import io.quorate.sim.workload.Clients;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * One stream of a user, as a protocol carries it: it logs in at the door, opens one session or read, and ends with the
@@ -25,12 +26,16 @@ final class UserStream implements Caller.Listener {
     /** The services that all streams of a run share. */
     record Context(Clients clients, RightsChecker rights, AuditChecker audit) {}
 
+    private static final int RENEWAL_MILLIS = 200;
+
     private final Context context;
     private final SimulatedUser user;
-    private final SimulatedUser.Key key;
+
     private final Operation operation;
     private final ClientPort port;
     private final Consumer<Refusal> onEnded;
+    private SimulatedUser.Key key;
+    private LongSupplier clusterMillis = () -> 0;
     private Optional<Caller> caller = Optional.empty();
     private Runnable cancel = () -> {};
     private boolean served;
@@ -54,6 +59,7 @@ final class UserStream implements Caller.Listener {
     /** @param begin opens the session or read, and returns the action that cancels it */
     void open(Action opening, BiFunction<Door, Caller, Runnable> begin) {
         port.send(door -> {
+            clusterMillis = door::timeMillis;
             Origin origin = new Origin(user.addressAt(port.node()), 1, true, user.certificate());
             door.login(
                     origin,
@@ -66,6 +72,13 @@ final class UserStream implements Caller.Listener {
                                 if (ended) {
                                     admitted.close();
                                 } else {
+                                    key.issued().ifPresent(token -> {
+                                        token.onAdmitted(port.node());
+                                        // Half of the clients renew their login, as those of Kafka do.
+                                        if (context.clients().time().nowMillis() % 2 == 0) {
+                                            renewSoon(admitted);
+                                        }
+                                    });
                                     cancel = begin.apply(door, admitted);
                                 }
                             },
@@ -73,10 +86,28 @@ final class UserStream implements Caller.Listener {
         });
     }
 
+    private void renewSoon(Caller admitted) {
+        context.clients().after(RENEWAL_MILLIS, "user-renewal", () -> {
+            SimulatedUser.Key newest = user.key().orElseThrow();
+            if (ended || port.isReset()) {
+                return;
+            }
+            if (newest.equals(key)) {
+                renewSoon(admitted);
+                return;
+            }
+            port.send(door -> door.renew(admitted, newest.credentials(), result -> {
+                result.ifOkOrElse(renewed -> key = newest, refusal -> {});
+                renewSoon(admitted);
+            }));
+        });
+    }
+
     /** The node has accepted a batch, or has delivered records. */
     void onServed() {
         served = true;
         context.rights().onServed(port.node(), user, key, operation);
+        key.issued().ifPresent(token -> token.onServed(port.node(), clusterMillis.getAsLong()));
     }
 
     /** Whether the door wants no more messages. */
@@ -106,6 +137,9 @@ final class UserStream implements Caller.Listener {
                         reason != Reason.INTERNAL && reason != Reason.INVALID_ARGUMENT,
                         Invariant.ANSWER_PLAUSIBLE,
                         () -> user.name() + " sent a valid request, but was refused: " + refusal);
+        if (reason == Reason.UNAUTHENTICATED) {
+            key.issued().ifPresent(token -> token.onUnauthenticated(port.node(), refusal));
+        }
         if (reason == Reason.PERMISSION_DENIED || reason == Reason.UNAUTHENTICATED) {
             context.audit().onRefused(port.node(), user.addressAt(port.node()));
             clients.sightings().met(served ? endedBy(reason) : RareState.STREAM_REFUSED_WITHOUT_ACCESS);
