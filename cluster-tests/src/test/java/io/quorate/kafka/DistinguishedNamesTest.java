@@ -87,6 +87,16 @@ class DistinguishedNamesTest {
     }
 
     @Test
+    @DisplayName("takes the role of an issuer for no subject, although it is named after a group in LDAP")
+    void roleOfIssuer() throws Exception {
+        admin.createAcls(List.of(allowAll("corp:role:cn=ops,ou=groups", "a")))
+                .all()
+                .get();
+
+        assertTrue(kafka.security.deleteUser("corp:role:cn=ops,ou=groups"));
+    }
+
+    @Test
     @DisplayName("sets and finds a quota by the subject")
     void quotas() throws Exception {
         String name = "CN=big data,O=Acme";

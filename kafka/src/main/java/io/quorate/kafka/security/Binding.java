@@ -53,7 +53,10 @@ record Binding(
 
     /** Every subject has an equals sign, and no local name has one. */
     static String userNamed(String kafkaName) {
-        return kafkaName.contains("=") ? ForeignName.ofSubject(kafkaName) : kafkaName;
+        // The role of an issuer may be named after a group in LDAP.
+        return kafkaName.contains("=") && !kafkaName.matches("[^=:]+:(user|role):.*")
+                ? ForeignName.ofSubject(kafkaName)
+                : kafkaName;
     }
 
     /** Returns the user that a principal names; empty if the type is not that of a user. */

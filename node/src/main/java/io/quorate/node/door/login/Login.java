@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.door.login;
 
+import com.google.common.base.Ascii;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.ForeignName;
@@ -11,10 +12,10 @@ import io.quorate.node.cluster.security.User;
 import io.quorate.node.cluster.security.issuer.ClaimPath;
 import io.quorate.node.cluster.security.issuer.Issuer;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A user who has shown a credential. The login lasts as long as that credential does.
@@ -32,11 +33,17 @@ public record Login(String user, long userId, Kind kind, String credential, long
     /** Bounds the work of a decision, and the header of a forwarded call. */
     static final int MAX_ROLES = 32;
 
+    private static final int MAX_LISTED_LENGTH = 500;
+
     public enum Kind {
         PASSWORD,
         TOKEN,
         CERTIFICATE,
         ISSUER
+    }
+
+    public Login {
+        roles = List.copyOf(roles);
     }
 
     public Login(String user, long userId, Kind kind, String credential, long expiresMillis) {
@@ -66,19 +73,16 @@ public record Login(String user, long userId, Kind kind, String credential, long
 
     /** People have hundreds of groups, of which few mean something here. So the roles with a row come first. */
     Login withFewRoles(AccessState state) {
-        return roles.size() <= MAX_ROLES
-                ? this
-                : new Login(
-                        user,
-                        userId,
-                        kind,
-                        credential,
-                        expiresMillis,
-                        roles.stream()
-                                .sorted(Comparator.comparing(role ->
-                                        state.user(role).filter(User::enabled).isEmpty()))
-                                .limit(MAX_ROLES)
-                                .toList());
+        if (roles.size() <= MAX_ROLES) {
+            return this;
+        }
+        Stream<String> withRow = roles.stream()
+                .filter(role -> state.user(role).filter(User::enabled).isPresent());
+        List<String> few = Stream.concat(withRow, roles.stream())
+                .distinct()
+                .limit(MAX_ROLES)
+                .toList();
+        return new Login(user, userId, kind, credential, expiresMillis, few);
     }
 
     Identity unlessEnded(Security security) {
@@ -117,7 +121,7 @@ public record Login(String user, long userId, Kind kind, String credential, long
         ClaimPath claim =
                 state.issuers().named(ForeignName.partyOf(user)).orElseThrow().rolesClaim();
         String ofRoles = !roles.isEmpty()
-                ? ", nor any of its roles " + roles
+                ? ", nor any of its roles " + Ascii.truncate(roles.toString(), MAX_LISTED_LENGTH, "...")
                 : claim.text().isEmpty()
                         ? ", and its issuer has no claim for roles"
                         : ", and the token has no role in the claim " + claim;

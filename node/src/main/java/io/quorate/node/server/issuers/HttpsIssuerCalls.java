@@ -105,6 +105,9 @@ public final class HttpsIssuerCalls implements IssuerCalls {
         } catch (IOException | GeneralSecurityException | TlsFileException unusable) {
             return IssuerCalls.failed(
                     "a file of " + origin.origin() + " in auth.issuer_origins is unusable: " + unusable);
+        } catch (RuntimeException failure) {
+            // Without an answer, the keys of this issuer would never be fetched again.
+            return IssuerCalls.failed(url + " " + explain(failure));
         } finally {
             response.cancel(true);
         }
@@ -118,7 +121,7 @@ public final class HttpsIssuerCalls implements IssuerCalls {
     }
 
     /** The messages of the JDK may quote the answer, so only the type counts. */
-    private static String explain(ExecutionException failure) {
+    private static String explain(Exception failure) {
         for (Throwable cause : Throwables.getCausalChain(failure)) {
             if (cause instanceof BufferOverflowException) {
                 return "has sent more than " + (MAX_BODY_BYTES >> 10) + " KiB";
