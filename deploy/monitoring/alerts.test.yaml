@@ -327,6 +327,15 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'quorate_issuer_fetch_failing{job="quorate", instance="a", issuer="corp"}', values: 0x59 1x120 }
+    alert_rule_test: [{ alertname: QuorateIssuerUnreachable, eval_time: 74m, exp_alerts: [] }]
+    promql_expr_test:
+      - expr: count by (issuer) (ALERTS{alertname="QuorateIssuerUnreachable", alertstate="firing"})
+        eval_time: 76m
+        exp_samples: [{ labels: '{issuer="corp"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'quorate_security_stale{job="quorate", instance="a"}', values: 0x59 1x120 }
     alert_rule_test: [{ alertname: QuorateRightsStale, eval_time: 60m, exp_alerts: [] }]
     promql_expr_test:
