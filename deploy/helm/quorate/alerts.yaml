@@ -279,6 +279,15 @@ groups:
           runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-node-cannot-use-its-tls-files
           console: /console/#/nodes
 
+      - alert: QuorateIssuerUnreachable
+        expr: max by (job, issuer) (quorate_issuer_fetch_failing) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The keys of the issuer {{ $labels.issuer }} cannot be fetched.'
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#the-keys-of-an-issuer-cannot-be-fetched
+          console: /console/#/nodes
+
       - alert: QuorateRightsStale
         expr: quorate_security_stale > 0
         for: 1m

@@ -4,12 +4,14 @@ package io.quorate.manual.reference;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.quorate.client.TopicOptions;
+import io.quorate.client.security.IssuerSettings;
 import io.quorate.client.security.NamespaceChange;
 import io.quorate.kafka.RawClient;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
+import io.quorate.wire.oidc.TestIssuer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.http.HttpClient;
@@ -36,6 +38,7 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
     private static final List<String> LATE_METRICS = List.of(
             "quorate_peer_round_trip_seconds",
             "quorate_follower_lag_seconds",
+            "quorate_issuer_keys",
             "quorate_topic_live_bytes",
             "quorate_namespace_limit",
             "quorate_feature_level",
@@ -59,6 +62,8 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
                             3,
                             TopicOptions.NONE.withSettings(Map.of("cleanup.policy", "compact", "compaction", "on")));
             cluster.client().namespaces().create("shop.", NamespaceChange.NONE);
+            IssuerSettings issuer = IssuerSettings.NONE.withUrl("corp").withAudience("quorate");
+            cluster.client().issuers().add("corp", issuer.withKeys(new TestIssuer().keySet()));
             String metrics = Await.value("the nodes serve " + LATE_METRICS, LIMIT, () -> Optional.of(
                             cluster.nodes().stream()
                                     .map(node -> get(http, node, "/metrics").orElse(""))
