@@ -264,7 +264,8 @@ final class AdmittedNode {
         replicas.register(seams.partitionLogs());
         scrubber = host.scrubber();
         liveness = new PeerLiveness(
-                contacts.others(), settings.raft().electionTimeoutTicks(), gossip::tellAlive, ticked::silent);
+                contacts.others(), settings.raft(), () -> context.features().isOn(Feature.FAILURE_DETECTOR), gossip::tellAlive, ticked::suspected, ticked::silent);
+        ticked.trust(liveness::isTrusted, leaders);
         follower = new RegistryFollower(
                 settings,
                 this::metadata,
@@ -645,6 +646,7 @@ final class AdmittedNode {
 
     void onDisconnected(NodeId peer) {
         journal.onPeer(peer, false);
+        liveness.onDisconnected(peer);
         all.disconnected(peer);
         questions.onDisconnected(peer);
         // From now on, records may be acknowledged without that peer.

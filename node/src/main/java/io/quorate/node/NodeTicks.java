@@ -85,6 +85,7 @@ final class NodeTicks {
         if (due > MAX_TICKS_AT_ONCE) {
             ticked.timeLost();
         }
+        liveness.onLate((int) Math.min(Integer.MAX_VALUE, due - 1));
         ticked.nextTickAt(tickedUntilNanos + tickNanos());
         for (long tick = 0; tick < Math.min(due, MAX_TICKS_AT_ONCE); tick++) {
             tick();

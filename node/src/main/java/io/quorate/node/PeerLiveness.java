@@ -1,73 +1,157 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
+import java.util.function.ObjIntConsumer;
+import java.util.function.Consumer;
+import io.quorate.raft.RaftConfig;
 import io.quorate.raft.log.NodeId;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.ObjIntConsumer;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects silent peers on behalf of idle groups, which send no heartbeats. A node with idle groups sends each peer one
- * keep-alive for all of them. A peer is reported after a minimum election timeout without any message.
+ * The failure detector of a node, for all its groups. Each node sends its peers signs of life from its event loop, so a
+ * loop that hangs sends none. A peer is trusted until it has been silent for longer than the patience, and then suspected.
+ *
+ * <p>The patience is four signs, plus three times the worst recent delay: that of the peer's messages, or that of this
+ * node's own loop. So it is short on a quiet machine and long on a starved one.
  *
  * <p>Time is counted in ticks of the loop. So a process that was paused reads its waiting messages before it considers
  * a peer silent. Event loop only.
  */
 final class PeerLiveness {
-    /** The number of keep-alives per minimum election timeout. There are several because some may be lost. */
-    private static final int KEEP_ALIVES_PER_TIMEOUT = 3;
+    private static final int SIGNS_PER_TIMEOUT = 6;
+    /** The signs of a cluster grow with the square of its nodes. A node with this many peers sends half as many. */
+    private static final int MANY_PEERS = 10;
 
-    private final int silenceTicks;
-    private final int keepAliveTicks;
-    private final Runnable sendKeepAlive;
+    private static final int MISSED_SIGNS = 4;
+    private static final int DELAY_FACTOR = 3;
+    /** In minimum election timeouts: 30 s with the usual settings. */
+    private static final int HALF_LIFE_TIMEOUTS = 75;
+    /** A longer delay that has also outlasted the patience is an outage, and says nothing about the next delay. */
+    private static final int OUTAGE_TIMEOUTS = 2;
+
+    private enum State {
+        TRUSTED,
+        SUSPECTED,
+        SILENT
+    }
+
+    private static final class Peer {
+        State state = State.TRUSTED;
+        int silentTicks;
+        double worstDelayTicks;
+    }
+
+    private final RaftConfig config;
+    private final BooleanSupplier isOn;
+    private final Runnable sendSign;
+    private final Consumer<NodeId> onSuspected;
     private final ObjIntConsumer<NodeId> onSilent;
-    private final Map<NodeId, Integer> ticksSinceContact = new TreeMap<>();
-
+    private final double decayPerTick;
+    private final Map<NodeId, Peer> peers = new TreeMap<>();
     /** The peer that was noted last in this tick. A frame has hundreds of messages from the same one. */
     private @Nullable NodeId lastNoted;
 
-    private int ticksSinceKeepAlive;
+    private int ticksSinceSign;
+    private double worstOwnDelayTicks;
 
     /**
-     * @param peers all other nodes
-     * @param electionTimeoutTicks the minimum election timeout
-     * @param sendKeepAlive sends a keep-alive to all peers
-     * @param onSilent called once per silence, with the peer and the number of silent ticks
+     * @param others all other nodes
+     * @param isOn whether all nodes send regular signs. Otherwise only those with idle groups do, and no peer is trusted
+     *     or suspected: each group counts its own time
+     * @param sendSign sends a sign of life to all peers
+     * @param onSuspected called once per silence, when it has lasted the patience
+     * @param onSilent called once per silence, with its ticks, when it has lasted a minimum election timeout too
      */
     PeerLiveness(
-            Iterable<NodeId> peers, int electionTimeoutTicks, Runnable sendKeepAlive, ObjIntConsumer<NodeId> onSilent) {
-        this.silenceTicks = electionTimeoutTicks;
-        this.keepAliveTicks = Math.max(1, electionTimeoutTicks / KEEP_ALIVES_PER_TIMEOUT);
-        this.sendKeepAlive = sendKeepAlive;
+            Iterable<NodeId> others, RaftConfig config, BooleanSupplier isOn, Runnable sendSign, Consumer<NodeId> onSuspected, ObjIntConsumer<NodeId> onSilent) {
+        this.config = config;
+        this.isOn = isOn;
+        this.sendSign = sendSign;
+        this.onSuspected = onSuspected;
         this.onSilent = onSilent;
-        peers.forEach(peer -> ticksSinceContact.put(peer, 0));
+        this.decayPerTick = StrictMath.pow(0.5, 1.0 / ((long) HALF_LIFE_TIMEOUTS * config.electionTimeoutTicks()));
+        others.forEach(peer -> peers.put(peer, new Peer()));
     }
 
     /** Called for every message from the peer. */
-    void onContact(NodeId peer) {
-        if (!peer.equals(lastNoted)) {
-            lastNoted = peer;
-            ticksSinceContact.put(peer, 0);
+    void onContact(NodeId node) {
+        if (!node.equals(lastNoted)) {
+            lastNoted = node;
+            Peer peer = peers.computeIfAbsent(node, first -> new Peer());
+            // The ticks of two nodes are out of step, so a punctual sign may come one tick late.
+            int delayTicks = peer.silentTicks - signTicks() - 1;
+            if (peer.state == State.TRUSTED || !isOutage(peer.silentTicks)) {
+                peer.worstDelayTicks = Math.max(peer.worstDelayTicks, delayTicks);
+            }
+            peer.silentTicks = 0;
+            peer.state = State.TRUSTED;
         }
     }
 
-    /** @param hasIdleGroups whether this node has an idle group, so that its peers depend on keep-alives */
+    /** The groups hear of a broken connection by themselves, so the peer only loses its trust. */
+    void onDisconnected(NodeId node) {
+        lastNoted = null;
+        Peer peer = peers.get(node);
+        if (peer != null && peer.state == State.TRUSTED) {
+            peer.state = State.SUSPECTED;
+        }
+    }
+
+    /** This node's loop has come to its tick this many ticks late. */
+    void onLate(int ticks) {
+        if (ticks < patienceTicks(0) || !isOutage(ticks)) {
+            worstOwnDelayTicks = Math.max(worstOwnDelayTicks, ticks);
+        }
+    }
+
+    private boolean isOutage(int ticks) {
+        return ticks > OUTAGE_TIMEOUTS * config.electionTimeoutTicks();
+    }
+
+    boolean isTrusted(NodeId node) {
+        Peer peer = peers.get(node);
+        return peer != null && peer.state == State.TRUSTED && isOn.getAsBoolean();
+    }
+
+    private int signTicks() {
+        boolean isFrequent = peers.size() < MANY_PEERS && isOn.getAsBoolean();
+        return Math.max(1, config.electionTimeoutTicks() / (isFrequent ? SIGNS_PER_TIMEOUT : SIGNS_PER_TIMEOUT / 2));
+    }
+
+    private int patienceTicks(double peerDelayTicks) {
+        if (!isOn.getAsBoolean()) {
+            return config.electionTimeoutTicks();
+        }
+        int least = Math.min(MISSED_SIGNS * signTicks(), config.electionTimeoutTicks());
+        return (int) Math.min(config.trustedTicks(), least + DELAY_FACTOR * Math.max(peerDelayTicks, worstOwnDelayTicks));
+    }
+
+    /** @param hasIdleGroups whether this node has an idle group, so that its peers depend on its signs */
     void tick(boolean hasIdleGroups) {
         lastNoted = null;
-        ticksSinceKeepAlive++;
-        if (ticksSinceKeepAlive >= keepAliveTicks && hasIdleGroups) {
-            ticksSinceKeepAlive = 0;
-            sendKeepAlive.run();
+        worstOwnDelayTicks *= decayPerTick;
+        if (++ticksSinceSign >= signTicks() && (hasIdleGroups || isOn.getAsBoolean())) {
+            ticksSinceSign = 0;
+            sendSign.run();
         }
-        for (Map.Entry<NodeId, Integer> peer : ticksSinceContact.entrySet()) {
-            int ticks = peer.getValue() + 1;
-            if (ticks <= silenceTicks) {
-                peer.setValue(ticks);
-                if (ticks == silenceTicks) {
-                    onSilent.accept(peer.getKey(), ticks);
-                }
+        peers.forEach(this::countSilence);
+    }
+
+    private void countSilence(NodeId node, Peer peer) {
+        peer.worstDelayTicks *= decayPerTick;
+        peer.silentTicks = Math.min(peer.silentTicks + 1, config.trustedTicks());
+        if (peer.state == State.TRUSTED && peer.silentTicks >= patienceTicks(peer.worstDelayTicks)) {
+            peer.state = State.SUSPECTED;
+            if (isOn.getAsBoolean()) {
+                onSuspected.accept(node);
             }
+        }
+        if (peer.state == State.SUSPECTED && peer.silentTicks >= config.electionTimeoutTicks()) {
+            peer.state = State.SILENT;
+            onSilent.accept(node, peer.silentTicks);
         }
     }
 }

@@ -3,13 +3,14 @@ package io.quorate.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.raft.RaftConfig;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-@DisplayName("Peer liveness")
+@DisplayName("The failure detector, until all nodes send regular signs of life,")
 class PeerLivenessTest {
     private static final NodeId N2 = new NodeId(2);
     private static final NodeId N3 = new NodeId(3);
@@ -17,7 +18,12 @@ class PeerLivenessTest {
 
     private final List<String> told = new ArrayList<>();
     private final PeerLiveness liveness = new PeerLiveness(
-            List.of(N2, N3), TIMEOUT, () -> told.add("sign"), (peer, ticks) -> told.add(peer + " " + ticks));
+            List.of(N2, N3),
+            new RaftConfig(TIMEOUT, 3, 1, 1, 1, 1, 0),
+            () -> false,
+            () -> told.add("sign"),
+            peer -> told.add(peer + " is suspected"),
+            (peer, ticks) -> told.add(peer + " " + ticks));
 
     private void tick(int ticks, boolean resting) {
         for (int i = 0; i < ticks; i++) {

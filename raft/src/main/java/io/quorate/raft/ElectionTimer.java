@@ -9,8 +9,9 @@ package io.quorate.raft;
  *   drawn from                  when
  *   [T, 2T)                     normally; T is the minimum election timeout
  *   [2, 8]                      early: the group is new, so no leader can be disturbed
- *   1                           early: the connection to the leader broke, and this member goes first
+ *   1                           early: the leader is disconnected or suspected, and this member goes first
  *   [2, 2 × heartbeat]          early: the same, and another member goes first
+ *   [1, 2 × heartbeat]          the time was up, but the driver vouches for the leader
  *   heartbeat × [1, 1 + 2n)     early campaign n is under way; at most T
  *   1                           the member is the only voter
  * </pre>
@@ -70,6 +71,12 @@ final class ElectionTimer {
     void expireSoon() {
         remainingTicks = Math.min(remainingTicks, 2 + prng.nextInt(2 * config.heartbeatTicks() - 1));
         early = true;
+    }
+
+    /** The time is up, but the leader is trusted. The wait is random, since all followers lose that trust together. */
+    void waitForTrusted() {
+        remainingTicks = 1 + prng.nextInt(2 * config.heartbeatTicks());
+        early = false;
     }
 
     /**

@@ -44,6 +44,8 @@ final class Follower implements MemberRole {
     private int ticksSinceLeader;
     /** The connection to the leader broke, and nothing has been heard of it since. */
     private boolean leaderDisconnected;
+    /** The driver has suspected the leader's node, and nothing has been heard of the leader since. */
+    private boolean leaderSuspected;
     /** Above 0 for one heartbeat interval after this member has refused a pre-vote. */
     private int refusalTicksLeft;
     /** Up to here the log equals the leader's; see {@link #verifiedIndex()} for the commit index. */
@@ -77,7 +79,7 @@ final class Follower implements MemberRole {
 
     @Override
     public boolean timesOutNextTick() {
-        return timer.expiresNextTick();
+        return timer.expiresNextTick() && !trustsLeader(ticksSinceLeader + 1);
     }
 
     @Override
@@ -86,7 +88,10 @@ final class Follower implements MemberRole {
         refusalTicksLeft = Math.max(0, refusalTicksLeft - 1);
         refuse(reads.tick(), ReadOutcome.Reason.NO_ANSWER, leader);
         if (core.mayCampaign() && timer.expiresOnTick()) {
-            if (leader.isEmpty() && presumedLeader.isPresent()) {
+            if (trustsLeader(ticksSinceLeader)) {
+                leaderSuspected = false;
+                timer.waitForTrusted();
+            } else if (leader.isEmpty() && presumedLeader.isPresent()) {
                 call(presumedLeader.get());
                 presumedLeader = Optional.empty();
                 timer.restart();
@@ -99,6 +104,10 @@ final class Follower implements MemberRole {
                         timer.earlyCampaign());
             }
         }
+    }
+
+    private boolean trustsLeader(int silentTicks) {
+        return leader.isPresent() && !leaderDisconnected && core.trusts(leader.get(), silentTicks);
     }
 
     void postponeCampaign(int extraTicks) {
@@ -154,8 +163,11 @@ final class Follower implements MemberRole {
     }
 
     private String describeSilence(NodeId of) {
-        return leaderDisconnected
-                ? "the connection to leader " + of + " broke"
+        if (leaderDisconnected) {
+            return "the connection to leader " + of + " broke";
+        }
+        return leaderSuspected
+                ? "the node of leader " + of + " has fallen silent"
                 : "nothing heard from leader " + of + " for " + ticksSinceLeader + " ticks";
     }
 
@@ -179,13 +191,22 @@ final class Follower implements MemberRole {
             refuse(reads.abandon(), ReadOutcome.Reason.NO_ANSWER, leader);
             if (!core.config().usesLeases()) {
                 leaderDisconnected = true;
-                // A member that was refused a moment ago has only noticed the loss sooner, and now waits.
-                if (refusalTicksLeft > 0 || isFirstAfter(peer, group)) {
-                    timer.expireNext();
-                } else {
-                    timer.expireSoon();
-                }
+                campaignEarly(group);
             }
+        }
+    }
+
+    void onSuspected(long group) {
+        leaderSuspected = true;
+        campaignEarly(group);
+    }
+
+    private void campaignEarly(long group) {
+        // A member that was refused a moment ago has only noticed the loss sooner, and now waits.
+        if (refusalTicksLeft > 0 || isFirstAfter(leader.orElseThrow(), group)) {
+            timer.expireNext();
+        } else {
+            timer.expireSoon();
         }
     }
 
@@ -226,11 +247,12 @@ final class Follower implements MemberRole {
     @Override
     public void onPreVoteRequest(NodeId from, PreVoteRequest request) {
         // A member that hears a leader supports no other (thesis §9.6).
-        boolean leaderIsAlive =
-                !leaderDisconnected && ticksSinceLeader < core.config().electionTimeoutTicks();
+        boolean leaderIsLost = leaderDisconnected || leaderSuspected;
+        boolean leaderIsAlive = trustsLeader(ticksSinceLeader)
+                || (!leaderIsLost && ticksSinceLeader < core.config().electionTimeoutTicks());
         if (core.voting().answerPreVote(from, request, leader.filter(heard -> leaderIsAlive))) {
             timer.backOff();
-        } else if (leaderDisconnected) {
+        } else if (leaderIsLost) {
             // The other member went first and has failed here, usually because this log is newer.
             timer.expireNext();
         } else {
@@ -403,6 +425,7 @@ final class Follower implements MemberRole {
         core.voting().leaderHeard();
         core.pace().decided();
         leaderDisconnected = false;
+        leaderSuspected = false;
         timer.restart();
         return true;
     }

@@ -33,7 +33,7 @@ import java.util.function.ToLongFunction;
  * (thesis §10.2.1).
  *
  * <p>Check-quorum: it steps down when it has not heard from a majority, itself included, for a minimum election timeout
- * (thesis §6.2). By then the others may have elected another leader.
+ * (thesis §6.2). By then the others may have elected another leader. A {@linkplain RaftCore#trust trusted} follower gets longer.
  */
 final class Leader implements MemberRole {
     private final MemberCore core;
@@ -144,11 +144,9 @@ final class Leader implements MemberRole {
                     TransferFailure.TIMED_OUT,
                     "not done within " + core.config().electionTimeoutTicks() + " ticks");
         }
-        int timeout = core.config().electionTimeoutTicks();
-        if (!core.membership().hasQuorum(voter -> isInContact(voter, timeout))) {
-            long inContact = core.voters().stream()
-                    .filter(voter -> isInContact(voter, timeout))
-                    .count();
+        if (!core.membership().hasQuorum(this::isInContact)) {
+            int timeout = core.config().electionTimeoutTicks();
+            long inContact = core.voters().stream().filter(this::isInContact).count();
             core.becomeFollower(
                     core.term(),
                     Optional.empty(),
@@ -194,9 +192,9 @@ final class Leader implements MemberRole {
         return false;
     }
 
-    private boolean isInContact(NodeId voter, int timeoutTicks) {
+    private boolean isInContact(NodeId voter) {
         return voter.equals(core.self())
-                || replication.find(voter).orElseThrow().silentTicks() < timeoutTicks;
+                || core.waitsFor(voter, replication.find(voter).orElseThrow().silentTicks());
     }
 
     private void sendHeartbeats() {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.raft;
 
+import java.util.function.Predicate;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
@@ -56,6 +57,8 @@ final class MemberCore {
     private boolean heldBack;
     /** See {@link RaftCore#campaignOnlyWithEntryOf}. */
     private long awaitedTerm;
+    /** See {@link RaftCore#trust}. */
+    private Predicate<NodeId> isTrusted = peer -> false;
     /** See {@link RaftCore#setCrowded}. */
     private boolean crowded;
     /** See {@link RaftCore#permitQuiescence}. */
@@ -164,6 +167,19 @@ final class MemberCore {
 
     Voting voting() {
         return voting;
+    }
+
+    void trust(Predicate<NodeId> isTrusted) {
+        this.isTrusted = isTrusted;
+    }
+
+    /** Whether the peer's answer may still come after this many ticks. */
+    boolean waitsFor(NodeId peer, int ticks) {
+        return ticks < config.electionTimeoutTicks() || trusts(peer, ticks);
+    }
+
+    boolean trusts(NodeId peer, int silentTicks) {
+        return silentTicks < config.trustedTicks() && isTrusted.test(peer);
     }
 
     boolean isCrowded() {

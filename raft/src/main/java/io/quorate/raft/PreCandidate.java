@@ -43,13 +43,14 @@ final class PreCandidate extends Campaign {
     }
 
     /**
-     * Crowded drivers, and busy members whose connections to the leader broke, begin their campaigns within one round
+     * Crowded drivers, and busy members that have lost or suspect their leader, begin their campaigns within one round
      * trip. Two rivals with equal logs would each win the other's pre-vote, and then split the votes. So the one with the
      * higher id withdraws.
      */
     @Override
     void onRivalSupported(NodeId rival, PreVoteRequest request) {
-        boolean together = core.isCrowded() || cause == CampaignCause.LEADER_DISCONNECTED;
+        boolean isSuspicion = cause == CampaignCause.LEADER_SILENT && earlyCampaign != ElectionTimer.NORMAL;
+        boolean together = core.isCrowded() || cause == CampaignCause.LEADER_DISCONNECTED || isSuspicion;
         withdrawn |= together && request.term() == campaignTerm && rival.compareTo(core.self()) < 0;
     }
 

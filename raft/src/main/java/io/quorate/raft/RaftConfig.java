@@ -40,6 +40,7 @@ public record RaftConfig(
         int quiesceAfterTicks,
         int crowdLimit) {
     private static final int USUAL_CROWD_LIMIT = 64;
+    private static final int TRUSTED_TIMEOUTS = 10;
 
     public RaftConfig {
         if (heartbeatTicks < 1 || electionTimeoutTicks < 2 * heartbeatTicks) {
@@ -176,6 +177,11 @@ public record RaftConfig(
     /** Whether a heartbeat and a tick may each come one heartbeat interval late without harm. Leases need exact time. */
     public boolean hasTimeToSpare() {
         return !usesLeases() && 4 * heartbeatTicks <= electionTimeoutTicks;
+    }
+
+    /** For how long a {@linkplain RaftCore#trust trusted} peer may be silent in one group. */
+    public int trustedTicks() {
+        return TRUSTED_TIMEOUTS * electionTimeoutTicks;
     }
 
     boolean usesLeases() {

@@ -127,6 +127,29 @@ public final class RaftCore {
         }
     }
 
+    /**
+     * The driver believes that a peer's node has stopped, although its connection stands. Followers of that peer
+     * campaign as after {@link #disconnected(NodeId, long)}, unless they {@linkplain #trust trust} it again by then.
+     */
+    public void suspected(NodeId peer, long group) {
+        if (core.role() instanceof Follower follower && follower.reliesOn(peer) && !core.config().usesLeases()) {
+            core.wake(WakeReason.PEER_SILENT, Optional.empty());
+            follower.onSuspected(group);
+        }
+    }
+
+    /**
+     * Sets the peers that the driver vouches for; at first there are none. The silence of such a peer may last
+     * {@link RaftConfig#trustedTicks} instead of an election timeout. Until then its followers neither campaign nor
+     * grant pre-votes, and its leader counts it as in contact. To Raft that is a slow clock, which is safe for any answer.
+     *
+     * @param isTrusted whether the peer's node is heard. For this member's leader also: whether that node says that it
+     *     leads. It is asked during later inputs
+     */
+    public void trust(Predicate<NodeId> isTrusted) {
+        core.trust(isTrusted);
+    }
+
     private void wakeIfReliantOn(NodeId peer, WakeReason reason) {
         if (core.role().reliesOn(peer)) {
             core.wake(reason, reason == WakeReason.PEER_DISCONNECTED ? Optional.of(peer) : Optional.empty());

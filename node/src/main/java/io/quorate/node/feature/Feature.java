@@ -139,6 +139,10 @@ public enum Feature {
 
     /** The registry has issuers of OpenID Connect with their keys. Forwarded calls have roles. */
     ISSUERS(3),
+
+    /** Nodes send regular signs of life and tell resignations at once, so groups rely on their node's failure detector. */
+    FAILURE_DETECTOR(3),
+
     /** A topic may be compacted. Its replicas then have a base below their log, and its offsets have holes. */
     COMPACTION(3),
     /**

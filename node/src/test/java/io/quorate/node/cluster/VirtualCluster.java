@@ -423,7 +423,7 @@ final class VirtualCluster {
     }
 
     /** Whether the node accepts appends and has applied the entries of earlier leaders, so it serves all requests. */
-    private boolean servesAll(VirtualNode node, TopicPartition partition) {
+    boolean servesAll(VirtualNode node, TopicPartition partition) {
         if (!(node.api().openAppend(partition, OptionalLong.empty()) instanceof Result.Ok<AppendTarget> led)) {
             return false;
         }

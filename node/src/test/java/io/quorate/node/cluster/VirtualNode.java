@@ -63,6 +63,7 @@ final class VirtualNode {
         int heldFrom = Integer.MAX_VALUE;
         long nanosPerOperation;
         long diskBusyUntil;
+        long frozenUntil;
         /** The tasks that a running slow flush submits to the loop. They are delayed until the disk is done. */
         private List<Runnable> submittedByFlush;
 
@@ -73,7 +74,9 @@ final class VirtualNode {
 
         private Runnable whileAlive(Runnable task) {
             return () -> {
-                if (alive) {
+                if (alive && time.nanoTime() < frozenUntil) {
+                    time.plan(frozenUntil - time.nanoTime(), whileAlive(task));
+                } else if (alive) {
                     task.run();
                 }
             };
@@ -375,6 +378,11 @@ final class VirtualNode {
     void stop(Runnable onStopped) {
         NodeRuntime stopped = runtime;
         process.execute(() -> stopped.leave(() -> stopped.stop(onStopped)));
+    }
+
+    /** Stops the process for this time, as SIGSTOP does. Its connections stand, and its input waits. */
+    void freeze(long millis) {
+        process.frozenUntil = process.time.nanoTime() + millis * 1_000_000;
     }
 
     /** Blocks writes and flushes until {@link #unhangDisk}. Everything else continues. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.fault;
 
+import io.quorate.raft.Prng;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.machine.SimulatedBucket;
@@ -82,6 +83,7 @@ public final class FaultActor {
                 });
             case STOP -> whenUp(fault, node -> stop(node, afterCrashOf(fault)));
             case PAUSE -> whenUp(fault, node -> pause(node, fault.longOf("for")));
+            case SLOW_LOOP -> whenUp(fault, node -> slowLoop(node, fault, new Prng(fault.longOf("where"))));
             case CUT -> cut(fault.longOf("links"), fault.longOf("noticed") == 1, fault.longOf("for"));
             case STRAND -> whenUp(fault, node -> strand(node, fault));
             case RESET -> {
@@ -228,6 +230,15 @@ public final class FaultActor {
                 node.resume();
             }
         });
+    }
+
+    /** The node runs for a millisecond between its pauses. */
+    private void slowLoop(SimulatedNode node, Fault fault, Prng prng) {
+        if (active && node.isUp() && time.nowNanos() < fault.atNanos() + millis(fault.longOf("for"))) {
+            int turnMillis = 1 + prng.nextInt(fault.intOf("by"));
+            pause(node, turnMillis);
+            time.schedule(millis(turnMillis + 1), "fault-slow-loop", () -> slowLoop(node, fault, prng));
+        }
     }
 
     private void hang(Fault fault) {

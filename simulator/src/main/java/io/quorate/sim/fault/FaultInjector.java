@@ -44,6 +44,10 @@ public final class FaultInjector {
     private static final int FLIP_MILLIS_MIN = 100;
     private static final int FLIP_MILLIS_MAX = 1_000;
 
+    private static final int SLOW_LOOPS_IN_ONE_RUN_OF = 5;
+    private static final int SLOW_LOOP_MEAN_MILLIS = 3_000;
+    private static final int SLOW_TURN_MILLIS_MAX = 600;
+
     private static final int OPERATOR_MILLIS_MAX = 2_000;
     private static final int FAILED_DISK_MILLIS_MAX = 3_000;
     private static final int FORCE_FAILURE_MEAN_MILLIS = 2_000;
@@ -196,6 +200,10 @@ public final class FaultInjector {
         repeat(lossPrng, lossMillis, Kind.LOSE_DISK, this::loseDisk);
         repeat(stallPrng, stallMillis, Kind.HANG, this::stall);
         repeat(flipPrng, flipMillis, Kind.FLIP, this::flip);
+        Prng loopPrng = stallPrng.split();
+        if (options.pauseMillis() > 0 && loopPrng.nextInt(SLOW_LOOPS_IN_ONE_RUN_OF) == 0) {
+            repeat(loopPrng, SLOW_LOOP_MEAN_MILLIS, Kind.SLOW_LOOP, kind -> slowLoop(kind, loopPrng));
+        }
         repeat(lossPrng, swapMillis, Kind.SWAP_DISKS, this::swapDisks);
         if (disk.forceFailures()) {
             repeat(FORCE_FAILURE_MEAN_MILLIS, Kind.FORCE_FAILS, this::forceFails);
@@ -310,6 +318,15 @@ public final class FaultInjector {
 
     private Fault pause(Kind kind) {
         return fault(kind, drawNode(), upTo(options.pauseMillisMax()));
+    }
+
+    private Fault slowLoop(Kind kind, Prng from) {
+        return fault(
+                kind,
+                1 + from.nextInt(nodes),
+                1 + from.nextInt(SLOW_TURN_MILLIS_MAX),
+                from.nextLong(),
+                from.nextInt(SLOW_LOOP_MEAN_MILLIS));
     }
 
     private Fault hang(Kind kind) {

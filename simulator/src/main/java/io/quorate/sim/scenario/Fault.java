@@ -34,6 +34,8 @@ public record Fault(long atNanos, Kind kind, List<Long> arguments) {
         /** An operator stops a node. */
         STOP("node", "down", "recovery"),
         PAUSE("node", "for"),
+        /** Each turn of a node's loop takes up to {@code by} ms, as beside a neighbour that takes the processors. */
+        SLOW_LOOP("node", "by", "where", "for"),
         /**
          * Links are cut: bit 8 × from + to stands for one direction. With {@code noticed}, both ends notice at once.
          */

@@ -23,9 +23,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Tells the peers which groups this node leads. New leaderships go out at once, at most once per turn. In a large
+ * Tells the peers which groups this node leads. Changes go out at once, at most once per turn. In a large
  * cluster a pause follows, so that many elections share a message to each peer. The regular
- * status has the resignations and a digest of the list. A peer gets the whole list on connection, and when it asks for
+ * status has a digest of the list. A peer gets the whole list on connection, and when it asks for
  * it because its copy has another digest.
  *
  * <p>Below {@link Feature#LEADERSHIP_DIGESTS} the regular status repeats the list instead. A long list that has not
@@ -96,8 +96,11 @@ public final class Gossip {
 
     /** The groups whose entry in the list is new or has changed, and is not sent yet. */
     private final SortedSet<Long> news = new TreeSet<>();
-    /** The groups that have left the list since the last regular status. */
+    /** The groups that have left the list since the last status with changes. */
     private final SortedSet<Long> resigned = new TreeSet<>();
+
+    /** Whether changes wait for {@link #tellNews}. */
+    private boolean isDue;
 
     private boolean pauses;
     private long changes;
@@ -136,10 +139,13 @@ public final class Gossip {
         announce(new Leadership(groupId, generation, before == null ? 0 : before.placement()));
     }
 
-    /** Stops announcing the group. Peers notice with the next regular status, or when the next leader announces it. */
+    /** Stops announcing the group. Its followers trust this node until they hear that. */
     public void leadsNoMore(long groupId) {
         if (leads.remove(groupId)) {
             noteChange();
+            if (features.isOn(Feature.FAILURE_DETECTOR)) {
+                tellNewsSoon();
+            }
             news.remove(groupId);
             resigned.add(groupId);
         }
@@ -156,12 +162,17 @@ public final class Gossip {
     private void announce(Leadership leadership) {
         if (leads.put(leadership)) {
             noteChange();
-            if (news.isEmpty() && !pauses) {
-                loop.execute(this::tellNews);
-            }
+            tellNewsSoon();
             news.add(leadership.groupId());
             resigned.remove(leadership.groupId());
         }
+    }
+
+    private void tellNewsSoon() {
+        if (!isDue && !pauses) {
+            loop.execute(this::tellNews);
+        }
+        isDue = true;
     }
 
     private void noteChange() {
@@ -178,7 +189,7 @@ public final class Gossip {
     public void repeat() {
         repeats++;
         if (features.isOn(Feature.LEADERSHIP_DIGESTS)) {
-            ListSync sync = new ListSync(List.copyOf(resigned), OptionalLong.of(leads.digest()), false);
+            ListSync sync = new ListSync(takeResigned(), OptionalLong.of(leads.digest()), false);
             tellPeers(status(takeNews(), false, sync));
         } else if (leads.size() <= SHORT_LIST || repeats <= REPEATS_AFTER_CHANGE || repeats % UNCHANGED_EVERY == 0) {
             tellPeers(status(leads.all(), true, ListSync.NONE));
@@ -188,7 +199,7 @@ public final class Gossip {
         resigned.clear();
     }
 
-    /** Sends all peers a keep-alive. Only a cluster that may have older releases needs a whole status for that. */
+    /** Sends all peers a sign of life. Only a cluster that may have older releases needs a whole status for that. */
     public void tellAlive() {
         if (features.isOn(Feature.SIGNS_OF_LIFE)) {
             tellPeers(new PeerMessage.SignOfLife());
@@ -220,10 +231,12 @@ public final class Gossip {
     }
 
     private void tellNews() {
-        if (news.isEmpty() || pauses) {
+        isDue = false;
+        List<Long> ended = features.isOn(Feature.FAILURE_DETECTOR) ? takeResigned() : List.of();
+        if (news.isEmpty() && ended.isEmpty()) {
             return;
         }
-        tellPeers(status(takeNews(), false, ListSync.NONE));
+        tellPeers(status(takeNews(), false, new ListSync(ended, OptionalLong.empty(), false)));
         int count = peers.get().size();
         if (count >= MANY_PEERS) {
             pauses = true;
@@ -234,6 +247,12 @@ public final class Gossip {
     private void endPause() {
         pauses = false;
         tellNews();
+    }
+
+    private List<Long> takeResigned() {
+        List<Long> taken = List.copyOf(resigned);
+        resigned.clear();
+        return taken;
     }
 
     private List<Leadership> takeNews() {

@@ -146,7 +146,7 @@ public final class Leaders implements TickedReplicas.LeaderLists {
     @Override
     public boolean confirms(NodeId node, long groupId, long generation) {
         PeerMessage.Leadership told = peer(node).list.get(groupId);
-        return told != null && told.generation() == generation;
+        return told != null && told.generation() == generation && peer(node).isCurrent;
     }
 
     @Override

@@ -172,6 +172,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     private void begin(GroupLog recovered) {
         core = cores.apply(recovered);
+        core.trust(member -> turns.ticked().trusts(this, member));
         tenure = MemberId.tenure(core.self());
         fitness = new LeaderFitness(
                 context.disk(), core, !name.equals(GroupName.METADATA), config.electionTimeoutTicks(), () -> baseIndex);
@@ -343,6 +344,12 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** Wakes the replica if it is idle. */
     public void wake() {
         runInput(core::wake);
+    }
+
+    void suspected(NodeId node) {
+        ticks.onPeerLost();
+        unflushed.onLost(node);
+        runInput(() -> membersOn(node).forEach(member -> core.suspected(member, name.groupId())));
     }
 
     /** Tells the core that a node has been silent for this many ticks. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.replica;
 
+import java.util.function.Consumer;
+import java.util.function.BiPredicate;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.Clock;
 import io.quorate.raft.RaftCore;
@@ -52,6 +54,7 @@ public final class TickedReplicas {
     private final TreeMap<Long, ReplicaTicks> idle = new TreeMap<>();
 
     private final Clock clock;
+    private BiPredicate<Replica, NodeId> trust = (replica, node) -> false;
     private long nextTickNanos;
     private long ticks;
 
@@ -183,14 +186,38 @@ public final class TickedReplicas {
         List.copyOf(idle.values()).forEach(member -> member.replica().wake());
     }
 
+    /**
+     * Lets the replicas wait for peers that are only slow. A follower also needs the word of its leader's node that it
+     * leads, because that node lives on when its replica resigns or fails.
+     *
+     * @param isHeard whether the failure detector trusts a node
+     */
+    public void trust(Predicate<NodeId> isHeard, LeaderLists lists) {
+        trust = (replica, node) -> isHeard.test(node)
+                && (replica.core().role() == RaftCore.Role.LEADER
+                        || lists.confirms(node, replica.name().groupId(), replica.core().term()));
+    }
+
+    boolean trusts(Replica replica, NodeId member) {
+        return trust.test(replica, MemberId.node(member));
+    }
+
+    /** Tells all replicas that the failure detector has lost its patience with a node. */
+    public void suspected(NodeId node) {
+        forAll(replica -> replica.suspected(node));
+    }
+
     /** Tells all replicas that a node has been silent for this many ticks. */
     public void silent(NodeId node, int ticks) {
         expectAbsentFollowers();
-        for (ReplicaTicks member : awake) {
-            member.replica().silent(node, ticks);
-        }
-        List.copyOf(idle.values()).forEach(member -> member.replica().silent(node, ticks));
-        List.copyOf(queued).forEach(member -> member.replica().silent(node, ticks));
+        forAll(replica -> replica.silent(node, ticks));
+    }
+
+    private void forAll(Consumer<Replica> action) {
+        List<ReplicaTicks> all = new ArrayList<>(awake);
+        all.addAll(idle.values());
+        all.addAll(queued);
+        all.forEach(member -> action.accept(member.replica()));
     }
 
     /** Call when the group has left the list of a node. Its idle replica may have to look for a leader. */
@@ -224,7 +251,7 @@ public final class TickedReplicas {
 
     /** The word of the other nodes about their own leaderships. */
     public interface LeaderLists {
-        /** Whether the node's last word is that it leads the group in this generation. */
+        /** Whether the node's last word is that it leads the group in this generation, and no word was lost. */
         boolean confirms(NodeId node, long groupId, long generation);
 
         /** Whether the node is known not to lead the group in this generation. */
