@@ -253,6 +253,11 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
     }
 
     @Override
+    public void onNodeSilent() {
+        watch.ifPresent(LeaderWatch::askNow);
+    }
+
+    @Override
     public void onEnded(AppendSession from, Failure failure) {
         LOG.debug(
                 "append session of {}/{} with {} ended: {}",

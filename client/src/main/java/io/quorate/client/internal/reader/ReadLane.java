@@ -74,6 +74,10 @@ final class ReadLane implements ReadStream {
         }
     }
 
+    void nodeSilent() {
+        tell(listener::onNodeSilent);
+    }
+
     void complete() {
         tell(() -> listener.onCompleted(this));
     }

@@ -313,6 +313,11 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         listener.onReport(endOffset);
     }
 
+    @Override
+    public void onNodeSilent() {
+        watch.askNow();
+    }
+
     /** Older releases name no staleness, but their linearizable answers have none. */
     private long stalenessOfLevel() {
         boolean linearizable =

@@ -20,6 +20,9 @@ sealed interface ReadStream permits ReadLane, SoleRead {
         /** The node still serves the read, and has nothing new. */
         void onSignOfLife();
 
+        /** The node has not sent the response that it has promised. */
+        void onNodeSilent();
+
         /** The node has sent all records that were asked for. */
         void onCompleted(ReadStream stream);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.reader;
 
+import io.quorate.client.internal.net.LoopTasks;
+import io.quorate.client.internal.net.StreamSilence;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -31,6 +33,11 @@ final class SharedRead extends ClientCall.Listener<MultiReadResponse> {
     /** Passing a sign of life to every lane takes too long to do for each response. */
     private static final long SIGN_PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+    /** Most of the frequent signs only say that the node lives. */
+    private static final long QUIET_SIGN_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** A promised response may be this late before other nodes are asked. */
+    private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private final ClientLoop loop;
     private final NodeConnection node;
     private final Runnable onEnded;
@@ -40,6 +47,7 @@ final class SharedRead extends ClientCall.Listener<MultiReadResponse> {
     /** By lane: the items of this turn of the loop, which are sent together. */
     private final Map<Long, ReadLaneRequest.Builder> unsent = new LinkedHashMap<>();
 
+    private final StreamSilence silence;
     private long lastLane;
     private long lastSignNanos;
     private boolean flushPlanned;
@@ -50,6 +58,7 @@ final class SharedRead extends ClientCall.Listener<MultiReadResponse> {
         this.loop = loop;
         this.node = node;
         this.onEnded = onEnded;
+        this.silence = new StreamSilence(loop, new LoopTasks(loop, this::broken), () -> !ended, this::onSilence);
         this.call = node.newRead(LogServiceGrpc.getMultiReadMethod(), ReadMemory.WIDE_WINDOW_BYTES);
         this.epoch = node.epoch();
         this.lastSignNanos = loop.nanoTime();
@@ -100,7 +109,7 @@ final class SharedRead extends ClientCall.Listener<MultiReadResponse> {
         }
         Iterator<ReadLaneRequest.Builder> items = unsent.values().iterator();
         while (items.hasNext()) {
-            MultiReadRequest.Builder message = MultiReadRequest.newBuilder();
+            MultiReadRequest.Builder message = MultiReadRequest.newBuilder().setFrequentSigns(true);
             while (items.hasNext() && message.getItemsCount() < MAX_ITEMS) {
                 message.addItems(items.next());
             }
@@ -126,10 +135,23 @@ final class SharedRead extends ClientCall.Listener<MultiReadResponse> {
         call.request(1);
         node.succeeded(epoch);
         response.getItemsList().forEach(this::dispatch);
-        if (loop.nanoTime() - lastSignNanos >= SIGN_PERIOD_NANOS) {
+        long promisedNanos = TimeUnit.MILLISECONDS.toNanos(response.getNextWithinMillis());
+        if (promisedNanos > 0) {
+            silence.expectWithin(promisedNanos + GRACE_NANOS);
+        }
+        boolean isQuiet = promisedNanos > 0 && response.getItemsCount() == 0;
+        if (loop.nanoTime() - lastSignNanos >= (isQuiet ? QUIET_SIGN_PERIOD_NANOS : SIGN_PERIOD_NANOS)) {
             lastSignNanos = loop.nanoTime();
             List.copyOf(lanes.values()).forEach(ReadLane::signOfLife);
         }
+    }
+
+    private void onSilence() {
+        List.copyOf(lanes.values()).forEach(ReadLane::nodeSilent);
+    }
+
+    private void broken(Throwable bug) {
+        call.cancel("a bug in the client", bug);
     }
 
     private void dispatch(ReadLaneResponse item) {

@@ -88,6 +88,13 @@ public final class LeaderWatch implements ReadWatch, TopicLookup.Subscriber {
     }
 
     @Override
+    public void askNow() {
+        if (timer.isPresent()) {
+            lookup.askOnce(this);
+        }
+    }
+
+    @Override
     public void stop() {
         timer.ifPresent(running -> running.cancel(false));
         timer = Optional.empty();

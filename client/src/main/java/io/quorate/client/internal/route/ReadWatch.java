@@ -13,5 +13,8 @@ public interface ReadWatch {
     /** The node has sent something, or nothing is expected of it at the moment. */
     void sign();
 
+    /** The whole node is silent, so the usual patience is too long. */
+    default void askNow() {}
+
     void stop();
 }

@@ -37,6 +37,9 @@ public final class AppendSession {
         /** A sign of life: the node still leads, and has nothing else to say. */
         void onSignOfLife(AppendSession session);
 
+        /** The node has sent nothing for a while, although it owes results. */
+        void onNodeSilent();
+
         /** The session is over; no further call follows. Batches without a result may or may not be in the log. */
         void onEnded(AppendSession session, Failure failure);
     }
@@ -189,6 +192,12 @@ public final class AppendSession {
         }
         if (!ended && opened && !response.hasOpened() && response.getResultsCount() == 0) {
             listener.onSignOfLife(this);
+        }
+    }
+
+    void onNodeSilent() {
+        if (!ended) {
+            listener.tasks().guard(listener::onNodeSilent);
         }
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.session;
 
+import io.quorate.client.internal.net.StreamSilence;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -55,6 +56,9 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
             if (busy != now) {
                 busy = now;
                 busyLanes += now ? 1 : -1;
+                if (now && busyLanes == 1) {
+                    silence.expectWithin(PATIENCE_NANOS);
+                }
             }
         }
 
@@ -82,12 +86,16 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
     /** Nodes send a response every two seconds. */
     private static final long LONGEST_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    /** A cluster needs at least this long to replace a frozen leader. */
+    private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
     private final ClientLoop loop;
     private final NodeConnection node;
     private final LoopTasks tasks;
     private final ClientCall<MultiAppendRequest, MultiAppendResponse> call;
     private final Map<Long, Lane> lanes = new LinkedHashMap<>();
     private final LaneQueue queue = new LaneQueue();
+    private final StreamSilence silence;
     /** The epoch of the connection when this stream was last known to work. */
     private long epoch;
 
@@ -106,6 +114,7 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
         this.loop = loop;
         this.node = node;
         this.tasks = new LoopTasks(loop, this::broken);
+        this.silence = new StreamSilence(loop, tasks, () -> !ended && busyLanes > 0, this::onSilence);
         this.call = node.newSession(LogServiceGrpc.getMultiAppendMethod());
         this.epoch = node.epoch();
         this.lastSignNanos = loop.nanoTime();
@@ -171,6 +180,9 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
         }
         epoch = node.epoch();
         lastHeardNanos = loop.nanoTime();
+        if (busyLanes > 0) {
+            silence.expectWithin(PATIENCE_NANOS);
+        }
         if (response.getMaxBatchVersion() != maxBatchVersion) {
             maxBatchVersion = response.getMaxBatchVersion();
             lanes.values().forEach(lane -> lane.session.onVersion(maxBatchVersion));
@@ -185,6 +197,10 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
             lastSignNanos = lastHeardNanos;
             List.copyOf(lanes.values()).forEach(SharedStream::signOfLife);
         }
+    }
+
+    private void onSilence() {
+        lanes.values().stream().filter(lane -> lane.busy).toList().forEach(lane -> lane.session.onNodeSilent());
     }
 
     private void deliver(Lane lane, AppendLaneResponse item) {

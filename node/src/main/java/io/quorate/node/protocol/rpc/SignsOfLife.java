@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc;
 
+import java.util.Optional;
 import io.quorate.node.seam.EventLoop;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -25,7 +26,12 @@ public final class SignsOfLife {
     /** This many consecutive calls share a slot. They often share a connection too, so one write sends their signs. */
     static final int CALLS_IN_A_ROW = 32;
 
+    public static final int FREQUENT_MILLIS = 200;
+    /** So frequent signs cost a node at most 1,000 messages a second. */
+    static final int MAX_FREQUENT_CALLS = 200;
+
     private final EventLoop loop;
+    private final Set<Runnable> frequent = new LinkedHashSet<>();
     private final List<Set<Runnable>> slots = IntStream.range(0, SLOTS)
             .<Set<Runnable>>mapToObj(any -> new LinkedHashSet<>())
             .toList();
@@ -59,10 +65,26 @@ public final class SignsOfLife {
         };
     }
 
+    /**
+     * Runs {@code sign} every {@link #FREQUENT_MILLIS} ms, for a call that has {@linkplain #begin begun}.
+     *
+     * @return an action that stops these signs; empty if too many calls have them
+     */
+    public Optional<Runnable> beginFrequent(Runnable sign) {
+        if (frequent.size() >= MAX_FREQUENT_CALLS) {
+            return Optional.empty();
+        }
+        frequent.add(sign);
+        return Optional.of(() -> frequent.remove(sign));
+    }
+
     private void scheduleNextSlot() {
         loop.schedule(TimeUnit.MILLISECONDS.toNanos(EVERY_MILLIS / SLOTS), () -> {
             currentSlot = (currentSlot + 1) % SLOTS;
             new ArrayList<>(slots.get(currentSlot)).forEach(Runnable::run);
+            if (currentSlot % (SLOTS * FREQUENT_MILLIS / EVERY_MILLIS) == 0) {
+                new ArrayList<>(frequent).forEach(Runnable::run);
+            }
             running = calls > 0;
             if (running) {
                 scheduleNextSlot();

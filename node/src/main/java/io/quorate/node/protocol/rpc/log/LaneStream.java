@@ -72,6 +72,7 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
     private int itemsAhead;
 
     private Runnable endSigns = () -> {};
+    private Optional<Runnable> endFrequentSigns = Optional.empty();
     private boolean messageRequested;
 
     /** Whether items of the last message wait for a later turn. */
@@ -301,6 +302,21 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
         flushSoon();
     }
 
+    /** These signs are empty responses. They cost no work for each lane. */
+    final void beginFrequentSigns() {
+        if (endFrequentSigns.isEmpty() && !ended) {
+            endFrequentSigns = context.signs().beginFrequent(() -> {
+                if (isAllRead()) {
+                    sendOutbox();
+                }
+            });
+        }
+    }
+
+    final boolean hasFrequentSigns() {
+        return endFrequentSigns.isPresent();
+    }
+
     private void requestMessage() {
         if (!ended && !receiving && !messageRequested && itemsAhead < MAX_ITEMS) {
             messageRequested = true;
@@ -320,6 +336,7 @@ abstract class LaneStream<Q, P, I extends MessageLite, L extends LaneStream.Lane
     private void end() {
         ended = true;
         endSigns.run();
+        endFrequentSigns.ifPresent(Runnable::run);
         List.copyOf(lanes.keySet()).forEach(this::cancelLane);
         context.streams().remove(this);
     }

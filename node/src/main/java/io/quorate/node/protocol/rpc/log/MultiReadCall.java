@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
+import io.quorate.node.protocol.rpc.SignsOfLife;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.stub.ServerCallStreamObserver;
@@ -50,6 +51,9 @@ final class MultiReadCall
     void receive(MultiReadRequest request, int index) throws InvalidRequestException {
         ReadLaneRequest item = request.getItems(index);
         long number = item.getLane();
+        if (request.getFrequentSigns()) {
+            beginFrequentSigns();
+        }
         switch (item.getActionCase()) {
             case OPEN -> openLane(number, ReadLane::new).ifPresent(lane -> lane.open(item));
             case CANCEL -> cancelLane(number);
@@ -59,7 +63,7 @@ final class MultiReadCall
 
     @Override
     MultiReadResponse responseOf(List<ReadLaneResponse> items) {
-        return MultiReadResponse.newBuilder().addAllItems(items).build();
+        return MultiReadResponse.newBuilder().addAllItems(items).setNextWithinMillis(hasFrequentSigns() ? SignsOfLife.FREQUENT_MILLIS : 0).build();
     }
 
     @Override
