@@ -264,7 +264,12 @@ final class AdmittedNode {
         replicas.register(seams.partitionLogs());
         scrubber = host.scrubber();
         liveness = new PeerLiveness(
-                contacts.others(), settings.raft(), () -> context.features().isOn(Feature.FAILURE_DETECTOR), gossip::tellAlive, ticked::suspected, ticked::silent);
+                contacts.others(),
+                settings.raft(),
+                () -> context.features().isOn(Feature.FAILURE_DETECTOR),
+                gossip::tellAlive,
+                ticked::suspected,
+                ticked::silent);
         ticked.trust(liveness::isTrusted, leaders);
         follower = new RegistryFollower(
                 settings,

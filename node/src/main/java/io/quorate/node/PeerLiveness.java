@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node;
 
-import java.util.function.ObjIntConsumer;
-import java.util.function.Consumer;
 import io.quorate.raft.RaftConfig;
 import io.quorate.raft.log.NodeId;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +31,9 @@ final class PeerLiveness {
     private static final int HALF_LIFE_TIMEOUTS = 75;
     /** A longer delay that has also outlasted the patience is an outage, and says nothing about the next delay. */
     private static final int OUTAGE_TIMEOUTS = 2;
+
+    /** A cluster with users stops serving if its registry has no leader for 4.5 s. This leaves time for the election. */
+    private static final int MAX_PATIENCE_TIMEOUTS = 7;
 
     private enum State {
         TRUSTED,
@@ -66,7 +69,12 @@ final class PeerLiveness {
      * @param onSilent called once per silence, with its ticks, when it has lasted a minimum election timeout too
      */
     PeerLiveness(
-            Iterable<NodeId> others, RaftConfig config, BooleanSupplier isOn, Runnable sendSign, Consumer<NodeId> onSuspected, ObjIntConsumer<NodeId> onSilent) {
+            Iterable<NodeId> others,
+            RaftConfig config,
+            BooleanSupplier isOn,
+            Runnable sendSign,
+            Consumer<NodeId> onSuspected,
+            ObjIntConsumer<NodeId> onSilent) {
         this.config = config;
         this.isOn = isOn;
         this.sendSign = sendSign;
@@ -126,7 +134,9 @@ final class PeerLiveness {
             return config.electionTimeoutTicks();
         }
         int least = Math.min(MISSED_SIGNS * signTicks(), config.electionTimeoutTicks());
-        return (int) Math.min(config.trustedTicks(), least + DELAY_FACTOR * Math.max(peerDelayTicks, worstOwnDelayTicks));
+        return (int) Math.min(
+                MAX_PATIENCE_TIMEOUTS * config.electionTimeoutTicks(),
+                least + DELAY_FACTOR * Math.max(peerDelayTicks, worstOwnDelayTicks));
     }
 
     /** @param hasIdleGroups whether this node has an idle group, so that its peers depend on its signs */

@@ -132,7 +132,9 @@ public final class RaftCore {
      * campaign as after {@link #disconnected(NodeId, long)}, unless they {@linkplain #trust trust} it again by then.
      */
     public void suspected(NodeId peer, long group) {
-        if (core.role() instanceof Follower follower && follower.reliesOn(peer) && !core.config().usesLeases()) {
+        if (core.role() instanceof Follower follower
+                && follower.reliesOn(peer)
+                && !core.config().usesLeases()) {
             core.wake(WakeReason.PEER_SILENT, Optional.empty());
             follower.onSuspected(group);
         }

@@ -47,6 +47,10 @@ final class RandomSchedule implements SimMember.Observer {
     /** Draws for full disks. */
     private final Prng ofRoom;
 
+    private final Prng ofDetector;
+    /** How often the failure detector suspects a peer, or changes its mind about one, without any reason. */
+    private int errsPercent;
+
     private int proposals;
     private int reads;
     /** Ticks of quiescent members. */
@@ -87,6 +91,8 @@ final class RandomSchedule implements SimMember.Observer {
         silentTicks = new int[size + 1][size + 1];
         Prng ofQuiescence = new Prng(~seed);
         ofRoom = new Prng(seed * 31 + 7);
+        ofDetector = new Prng(seed * 31 + 13);
+        errsPercent = List.of(0, 0, 5, 50).get(ofDetector.nextInt(4));
         fullDiskPercent = List.of(0, 0, 10, 60).get(ofRoom.nextInt(4));
         quiesceAfterTicks = ofQuiescence.nextInt(3) == 0 ? 0 : 1 + ofQuiescence.nextInt(8);
         // Every seed has its own mixture, so that some faults are rare and others frequent.
@@ -298,6 +304,11 @@ final class RandomSchedule implements SimMember.Observer {
             silentTicks[self][peer] = heard ? 0 : silentTicks[self][peer] + 1;
             if (silentTicks[self][peer] == ELECTION_TIMEOUT) {
                 member.core().silent(other.id(), ELECTION_TIMEOUT);
+            }
+            if (ofDetector.nextInt(100 * ELECTION_TIMEOUT) < errsPercent) {
+                long trusted = ofDetector.nextLong();
+                member.core().trust(node -> (trusted >> node.value() & 1) == 1);
+                member.core().suspected(other.id(), 0);
             }
             // Nodes tell each other which groups they lead. A quiescent member that believes in another leader is
             // woken.
@@ -522,6 +533,8 @@ final class RandomSchedule implements SimMember.Observer {
         members.stream().filter(SimMember::isUp).forEach(this::drain);
         network.heal();
         older.end();
+        errsPercent = 0;
+        members.stream().filter(SimMember::isUp).forEach(member -> member.core().trust(peer -> false));
         members.stream().filter(member -> !member.isUp()).forEach(this::start);
     }
 

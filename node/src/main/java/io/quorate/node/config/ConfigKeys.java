@@ -86,8 +86,8 @@ public final class ConfigKeys {
             "raft.election_timeout_ticks",
             integer(2, 10_000),
             20,
-            "Ticks without a sign of the leader after which a follower starts an election. The actual number"
-                    + " is random, from this to twice this. At least twice `raft.heartbeat_ticks`.");
+            "The unit of the waits for a silent leader: a quiet cluster waits three fifths of it, and a starved one up to"
+                    + " seven times as long. At least twice `raft.heartbeat_ticks`.");
     static final ConfigKey<Integer> REPLACE_VOTER_AFTER_MS = withDefault(
             "raft.replace_voter_after_ms",
             millis(5_000, 86_400_000),

@@ -29,7 +29,8 @@ class FailureDetectorTest {
 
     private void start(int count, int quiesceAfterTicks) {
         partitions = count;
-        cluster = new VirtualCluster(3, VirtualCluster.RAFT.quiescingAfter(quiesceAfterTicks).crowdedAbove(8));
+        cluster = new VirtualCluster(
+                3, VirtualCluster.RAFT.quiescingAfter(quiesceAfterTicks).crowdedAbove(8));
         cluster.all().forEach(VirtualNode::start);
         cluster.awaitReady();
         cluster.create("t", count, 3, 0).value();
@@ -41,7 +42,8 @@ class FailureDetectorTest {
     private List<Long> generations() {
         return IntStream.range(0, partitions)
                 .mapToObj(number -> new TopicPartition("t", number))
-                .map(partition -> VirtualCluster.marks(cluster.leader(partition), partition).generation())
+                .map(partition -> VirtualCluster.marks(cluster.leader(partition), partition)
+                        .generation())
                 .toList();
     }
 
@@ -104,14 +106,14 @@ class FailureDetectorTest {
     }
 
     @Test
-    @DisplayName("a starved node that freezes is replaced after ten election timeouts at most")
+    @DisplayName("a starved node that freezes is replaced after seven election timeouts at most")
     void starvedThenFrozen() {
         start(1, 50);
         starveLeader();
 
         leader.freeze(9_000);
 
-        assertReplacedWithin(TRUSTED_MILLIS + QUICK_MILLIS);
+        assertReplacedWithin(2_800 + QUICK_MILLIS);
     }
 
     @Test
@@ -140,7 +142,8 @@ class FailureDetectorTest {
     }
 
     @Test
-    @DisplayName("a leader whose node is heard, but none of whose own messages, is replaced after ten election timeouts")
+    @DisplayName(
+            "a leader whose node is heard, but none of whose own messages, is replaced after ten election timeouts")
     void silentGroup() {
         start(1, 0);
 

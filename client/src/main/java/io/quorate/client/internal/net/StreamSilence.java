@@ -49,13 +49,15 @@ public final class StreamSilence {
     private void check() {
         isPlanned = false;
         long silence = loop.nanoTime() - sinceNanos;
-        if (!isOwed.getAsBoolean() || silence >= LONGEST_NANOS) {
+        if (!isOwed.getAsBoolean()) {
             return;
         }
         if (silence < patienceNanos) {
             checkIn(patienceNanos - silence);
         } else {
-            checkIn(Math.max(SHORTEST_PAUSE_NANOS, silence / PAUSES_PER_SILENCE));
+            if (silence < LONGEST_NANOS) {
+                checkIn(Math.max(SHORTEST_PAUSE_NANOS, silence / PAUSES_PER_SILENCE));
+            }
             onSilence.run();
         }
     }

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.reader;
 
-import io.quorate.client.internal.net.LoopTasks;
-import io.quorate.client.internal.net.StreamSilence;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Failure;
+import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.net.NodeConnection;
+import io.quorate.client.internal.net.StreamSilence;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.v1.LaneCancel;
 import io.quorate.v1.LogServiceGrpc;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.session;
 
-import io.quorate.client.internal.net.StreamSilence;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -9,6 +8,7 @@ import io.quorate.client.internal.net.ClientLoop;
 import io.quorate.client.internal.net.Failure;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.net.NodeConnection;
+import io.quorate.client.internal.net.StreamSilence;
 import io.quorate.v1.AppendLaneResponse;
 import io.quorate.v1.AppendSessionBatch;
 import io.quorate.v1.AppendSessionOpen;

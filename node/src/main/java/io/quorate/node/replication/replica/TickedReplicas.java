@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.replica;
 
-import java.util.function.Consumer;
-import java.util.function.BiPredicate;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.seam.Clock;
 import io.quorate.raft.RaftCore;
@@ -13,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -195,7 +195,8 @@ public final class TickedReplicas {
     public void trust(Predicate<NodeId> isHeard, LeaderLists lists) {
         trust = (replica, node) -> isHeard.test(node)
                 && (replica.core().role() == RaftCore.Role.LEADER
-                        || lists.confirms(node, replica.name().groupId(), replica.core().term()));
+                        || lists.confirms(
+                                node, replica.name().groupId(), replica.core().term()));
     }
 
     boolean trusts(Replica replica, NodeId member) {

@@ -8,6 +8,7 @@ import io.quorate.node.testing.TimedLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -38,6 +39,22 @@ class SignsOfLifeTest {
         assertEquals(4_000, given.size());
         assertEquals(4_000, given.stream().distinct().count());
         assertTrue(most <= 4 * SignsOfLife.CALLS_IN_A_ROW, most + " at the same time");
+    }
+
+    @Test
+    @DisplayName("come five times a second for a limited number of calls that ask for it")
+    void frequent() {
+        signs.begin(() -> {});
+        List<Runnable> ends = IntStream.range(0, SignsOfLife.MAX_FREQUENT_CALLS)
+                .mapToObj(call -> signs.beginFrequent(() -> given.add(call)).orElseThrow())
+                .toList();
+        assertTrue(signs.beginFrequent(() -> given.add(-1)).isEmpty());
+
+        ends.get(0).run();
+        loop.pass(Duration.ofSeconds(1));
+
+        assertEquals(5 * (SignsOfLife.MAX_FREQUENT_CALLS - 1), given.size());
+        assertTrue(signs.beginFrequent(() -> {}).isPresent());
     }
 
     @Test

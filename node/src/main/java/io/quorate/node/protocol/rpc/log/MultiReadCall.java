@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
-import io.quorate.node.protocol.rpc.SignsOfLife;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.stub.ServerCallStreamObserver;
@@ -12,6 +11,7 @@ import io.quorate.node.door.stream.PartitionRead;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.Requests.InvalidRequestException;
+import io.quorate.node.protocol.rpc.SignsOfLife;
 import io.quorate.v1.LaneEnd;
 import io.quorate.v1.MultiReadRequest;
 import io.quorate.v1.MultiReadResponse;
@@ -63,7 +63,10 @@ final class MultiReadCall
 
     @Override
     MultiReadResponse responseOf(List<ReadLaneResponse> items) {
-        return MultiReadResponse.newBuilder().addAllItems(items).setNextWithinMillis(hasFrequentSigns() ? SignsOfLife.FREQUENT_MILLIS : 0).build();
+        return MultiReadResponse.newBuilder()
+                .addAllItems(items)
+                .setNextWithinMillis(hasFrequentSigns() ? SignsOfLife.FREQUENT_MILLIS : 0)
+                .build();
     }
 
     @Override

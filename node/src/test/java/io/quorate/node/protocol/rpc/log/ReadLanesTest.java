@@ -20,6 +20,7 @@ import io.quorate.v1.ReadLaneRequest;
 import io.quorate.v1.ReadLaneResponse;
 import io.quorate.v1.ReadRequest;
 import io.quorate.wire.RecordBatchBuilder;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -85,6 +86,27 @@ class ReadLanesTest {
         Payload batch = Payload.wrap(records.build(0, 0, 0));
         sink(lane).onSlice(FakeNodeApi.sliceOf(List.of(new StoredBatch(0, 2, 2, 1, 0, batch))));
         return batch.size();
+    }
+
+    @Test
+    @DisplayName("promises and sends frequent signs of life only to a client that asks for them")
+    void frequentSigns() {
+        send(open(1, 0));
+        port.loop.pass(Duration.ofSeconds(1));
+        assertTrue(stream.responses.stream().allMatch(response -> response.getNextWithinMillis() == 0));
+        stream.responses.clear();
+
+        stream.send(MultiReadRequest.newBuilder()
+                .setFrequentSigns(true)
+                .addItems(open(2, 0))
+                .build());
+        port.loop.pass(Duration.ofMillis(800));
+
+        assertEquals(
+                List.of(200, 200, 200, 200),
+                stream.responses.stream()
+                        .map(MultiReadResponse::getNextWithinMillis)
+                        .toList());
     }
 
     @Test
