@@ -277,7 +277,8 @@ class CrowdedNodesTest {
 
     @ParameterizedTest(name = "after appends in {0} ticks")
     @ValueSource(ints = {0, 9, 17, 28, 41})
-    @DisplayName("replace the unheard leader of a busy group in the usual time, although they count ticks together")
+    @DisplayName(
+            "replace the unheard leader of a busy group when their trust in its node ends, although they count ticks together")
     void timeoutOfBusyGroup(int busyTicks) {
         cluster.run(30_000);
         TopicPartition partition = new TopicPartition("orders", 0);
@@ -293,9 +294,11 @@ class CrowdedNodesTest {
                 "an election", () -> VirtualCluster.marks(follower, partition).generation() > generation);
 
         long ticks = (cluster.nowMillis() - since) / VirtualCluster.TICK_MILLIS;
-        int timeout = VirtualCluster.RAFT.electionTimeoutTicks();
+        int timeout = VirtualCluster.RAFT.trustedTicks();
         int interval = VirtualCluster.RAFT.heartbeatTicks();
-        assertTrue(ticks >= timeout - interval && ticks <= 2L * timeout + interval, ticks + " ticks");
+        assertTrue(
+                ticks >= timeout - interval && ticks <= timeout + VirtualCluster.RAFT.electionTimeoutTicks(),
+                ticks + " ticks");
     }
 
     private void keepBusy(TopicPartition partition, int ticks) {

@@ -130,7 +130,7 @@ class DrainTest {
         cluster.network()
                 .drop((from, message) -> message instanceof PeerMessage.ForGroup forGroup && forGroup.groupId() != 0);
         VirtualCluster.send(VirtualCluster.target(cluster.leader(orders), orders), plain("is not committed"));
-        cluster.run(3_000);
+        cluster.run(3_000 + (long) VirtualCluster.RAFT.trustedTicks() * VirtualCluster.TICK_MILLIS);
 
         assertEquals(List.of("orders/0 may need it to elect a leader"), obstacles(2));
     }

@@ -72,9 +72,9 @@ class QuiescenceTest {
     void nothingIsSaid() {
         cluster.run(10_000);
         assertEquals(List.of(), messagesOfGroups());
-        int signsPerSecond = 1_000 / (VirtualCluster.RAFT.electionTimeoutTicks() / 4 * VirtualCluster.TICK_MILLIS);
+        int signsPerSecond = 1_000 / (VirtualCluster.RAFT.electionTimeoutTicks() / 6 * VirtualCluster.TICK_MILLIS);
         int pairs = 6;
-        assertTrue(messages.size() <= 10 * pairs * (signsPerSecond + 1), () -> messages.size() + " messages in 10 s");
+        assertTrue(messages.size() <= 10 * pairs * (signsPerSecond + 2), () -> messages.size() + " messages in 10 s");
         assertTrue(messages.size() >= 10 * pairs * signsPerSecond * 9 / 10, () -> messages.size() + " in 10 s");
     }
 

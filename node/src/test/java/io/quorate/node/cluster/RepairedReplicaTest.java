@@ -16,6 +16,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.seam.PeerMessage;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,11 +82,11 @@ class RepairedReplicaTest {
         }
         cluster.append(orders, plain("keeps the group from becoming idle"));
 
-        cluster.network().isolate(follower.id());
+        cluster.network().dropTo((to, message) -> to.equals(follower.id()) && message instanceof PeerMessage.ForGroup);
         long cutOff = cluster.nowMillis();
         cluster.await("the follower campaigns", () -> view(follower).role() == ReplicaRole.PRE_CANDIDATE);
 
-        long silence = VirtualCluster.RAFT.electionTimeoutTicks() * (long) VirtualCluster.TICK_MILLIS;
+        long silence = VirtualCluster.RAFT.trustedTicks() * (long) VirtualCluster.TICK_MILLIS;
         long heartbeat = VirtualCluster.RAFT.heartbeatTicks() * (long) VirtualCluster.TICK_MILLIS;
         long waitedMillis = cluster.nowMillis() - cutOff;
         assertTrue(
