@@ -93,13 +93,9 @@ public final class GreedyTeam {
                 3,
                 false,
                 new Timeline(false));
-        limits.putAll(Map.of(
-                Limit.STORED_BYTES,
-                MAX_BYTES,
-                Limit.REPLICAS,
-                5L + prng.nextInt(8),
-                Limit.USERS,
-                1L + prng.nextInt(20)));
+        limits.put(Limit.STORED_BYTES, MAX_BYTES);
+        limits.put(Limit.REPLICAS, 5L + prng.nextInt(8));
+        limits.put(Limit.USERS, 1L + prng.nextInt(20));
         for (Limit limit : List.of(cluster.oneIn(2) ? Limit.GROUPS : Limit.OFFSETS, Limit.TRANSACTIONAL_IDS)) {
             if (!cluster.oneIn(4)) {
                 limits.put(limit, 2L + prng.nextInt(10));
