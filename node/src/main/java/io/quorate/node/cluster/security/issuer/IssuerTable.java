@@ -65,7 +65,7 @@ public final class IssuerTable {
         if (byName.containsKey(row.getName())) {
             return refused(
                     Reason.CHANGE_REFUSED,
-                    "issuer \"" + row.getName() + "\" exists already; 'quorate issuer alter' changes it");
+                    "issuer \"" + row.getName() + "\" exists already; 'quorate issuer list' shows the issuers");
         }
         return byName.size() < MAX_ISSUERS
                 ? put(row.toBuilder().setStamp(revision), revision)
