@@ -160,7 +160,7 @@ record RegistryTopology(MetadataService metadata, Peers peers, ClusterDescriptio
 
     @Override
     public TopicSettings.Change withDefaults(String topic, TopicSettings.Change change) {
-        return defaultsFor(topic).forReset(change);
+        return defaultsFor(topic).forReset(change, settingsOf(topic));
     }
 
     private TopicDefaults defaultsFor(String topic) {

@@ -84,7 +84,7 @@ public interface Topology {
     /** Returns the settings of the cluster, with the defaults of the namespace that covers this topic. */
     ClusterSettings settingsFor(String topic);
 
-    /** Gives the settings that a change resets the defaults of the topic's namespace. A retention stays reset. */
+    /** Gives the settings that a change resets the defaults of the topic's namespace. None of them starts to delete records. */
     TopicSettings.Change withDefaults(String topic, TopicSettings.Change change);
 
     /** Returns the size of the log that this node has of a partition; empty if it has none, or cannot use it now. */

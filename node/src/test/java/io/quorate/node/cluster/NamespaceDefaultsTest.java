@@ -88,6 +88,23 @@ class NamespaceDefaultsTest {
         assertEquals(Map.of(), topic.settings().given());
     }
 
+    @ParameterizedTest(name = "{0} becomes {1}")
+    @CsvSource({"delete, ''", "compact, compact"})
+    @DisplayName("start no compaction in a topic that exists when one of Kafka's tools resets its policy:")
+    void resetByKafka(String policy, String expected) {
+        create("shop.old", 1, 1, Map.of("cleanup.policy", policy));
+        namespace(0, 0, Map.of("cleanup.policy", "compact", "segment.ms", "60000"))
+                .value();
+
+        TopicSettings.Change change = cluster.metadataLeader()
+                .api()
+                .topology()
+                .orElseThrow()
+                .withDefaults("shop.old", new TopicSettings.Change(Map.of("cleanup.policy", "", "segment.ms", "")));
+
+        assertEquals(Map.of("cleanup.policy", expected, "segment.ms", "60000"), change.values());
+    }
+
     @Test
     @DisplayName("are refused if no topic could be created with them")
     void impossible() {

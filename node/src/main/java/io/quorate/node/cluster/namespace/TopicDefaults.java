@@ -45,14 +45,22 @@ public record TopicDefaults(int partitions, int replicationFactor, TopicSettings
     public TopicSettings.Change forCreation(TopicSettings.Change asked) {
         Map<String, String> all = new TreeMap<>(asked.values());
         settings.values().keySet().forEach(name -> all.putIfAbsent(name, ""));
-        return forReset(new TopicSettings.Change(all));
+        return filledIn(new TopicSettings.Change(all));
     }
 
     /**
-     * Gives each setting that a change resets the namespace's default. A retention never comes back in this way,
-     * because it would delete the records that were kept meanwhile.
+     * Gives each setting that a change resets the namespace's default. Neither retention nor compaction starts in this
+     * way, because both would delete records that the topic has kept so far.
      */
-    public TopicSettings.Change forReset(TopicSettings.Change asked) {
+    public TopicSettings.Change forReset(TopicSettings.Change asked, TopicSettings before) {
+        TopicSettings.Change all = filledIn(asked);
+        boolean startsCompaction = all.applyTo(before).asksForCompaction()
+                && !asked.applyTo(before).asksForCompaction()
+                && !before.asksForCompaction();
+        return startsCompaction ? all.without(TopicSetting.CLEANUP_POLICY) : all;
+    }
+
+    private TopicSettings.Change filledIn(TopicSettings.Change asked) {
         Map<String, String> all = new TreeMap<>(asked.values());
         all.replaceAll((name, text) ->
                 text.isEmpty() && !isRetention(name) ? settings.values().getOrDefault(name, "") : text);
