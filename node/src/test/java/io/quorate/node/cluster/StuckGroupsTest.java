@@ -199,6 +199,31 @@ class StuckGroupsTest {
     }
 
     @Test
+    @DisplayName("names a group whose last member has crashed while records keep coming, but not for a former topic")
+    void crashed() {
+        TopicPartition former = cluster.topic("former");
+        append(former, "left behind");
+        billing.commit(former, 0).value();
+        cluster.all().forEach(node -> node.setClockAhead(3_600_000));
+        cluster.run(10_000);
+        Worker worker = join("orders");
+        append(orders, "a");
+        worker.commit(worker.partitions().get(0), 1).value();
+        cluster.run(NOTICED_MILLIS);
+        assertEquals(List.of(), billing.describe().value().members());
+        assertNoneIsStuck();
+
+        append(orders, "b");
+        cluster.run(NOTICED_MILLIS);
+        assertEquals(List.of("groups-stuck"), causes());
+        assertEquals("no-members", stuck(ALL).getGroups(0).getCause());
+
+        join("orders").leave(false);
+        cluster.run(10_000);
+        assertNoneIsStuck();
+    }
+
+    @Test
     @DisplayName("calls no group stuck for a quiet topic, a fresh record, a former topic, or an open transaction")
     void nothingToRead() {
         TopicPartition former = cluster.topic("former");

@@ -220,7 +220,7 @@ final class GroupList {
                                     ? ""
                                     : ": " + names + (stuck > shown ? " and " + (stuck - shown) + " more" : "")),
                     List.of(),
-                    "records wait, and the members do not commit them; `quorate explain --group="
+                    "records wait, and the members do not commit them or have crashed; `quorate explain --group="
                             + (shown == 0
                                     ? "GROUP"
                                     : ShellWords.argument(

@@ -35,6 +35,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -280,10 +281,14 @@ public final class Reporter {
             }
             Map<String, GroupGauge> gauges = new LinkedHashMap<>();
             load.groups().forEach(gauge -> gauges.put(gauge.name(), gauge));
+            Predicate<String> isStuck = name -> Optional.ofNullable(gauges.get(name))
+                    .flatMap(GroupGauge::stuckTopics)
+                    .filter(topics -> !topics.isEmpty())
+                    .isPresent();
             List<GroupDescription.Summary> found = coordinators.values().stream()
                     .flatMap(groups -> groups.list().stream())
                     .filter(group -> group.name().startsWith(request.getGroupPrefix()))
-                    .filter(group -> group.members() > 0 || !request.getStuckGroups())
+                    .filter(group -> group.members() > 0 || !request.getStuckGroups() || isStuck.test(group.name()))
                     .toList();
             Slices.each(
                     loop,

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProgressWatch {
     private record Survey(long nanos, Map<Long, FoundOffset> ends, Set<String> withMembers) {}
+
+    /** A crashed group has stopped reading a partition for good if its last commit there is older. */
+    private static final long ABANDONED_MILLIS = TimeUnit.HOURS.toMillis(1);
 
     private final TopicCatalog catalog;
     private Survey current = new Survey(0, Map.of(), Set.of());
@@ -45,15 +49,19 @@ final class ProgressWatch {
             current.withMembers().add(group.name());
         }
         return Optional.ofNullable(past)
-                .map(then -> hasMembers && then.withMembers().contains(group.name())
-                        ? since(then, group, nowMillis)
-                        : Set.of());
+                .map(then ->
+                        group.hasCrashed() || (hasMembers && then.withMembers().contains(group.name()))
+                                ? since(then, group, nowMillis)
+                                : Set.of());
     }
 
     private Set<String> since(Survey then, Group group, long nowMillis) {
         Set<Long> waiting = new TreeSet<>();
         group.offsets().forEach((partition, stored) -> {
-            if (!GroupDiagnosis.isRecent(stored.timeMillis(), nowMillis) && waits(then, partition, stored.offset())) {
+            boolean isAbandoned = group.hasCrashed() && nowMillis - stored.timeMillis() > ABANDONED_MILLIS;
+            if (!isAbandoned
+                    && !GroupDiagnosis.isRecent(stored.timeMillis(), nowMillis)
+                    && waits(then, partition, stored.offset())) {
                 waiting.add(partition);
             }
         });
@@ -66,8 +74,9 @@ final class ProgressWatch {
         waiting.removeAll(group.staged().keySet());
         Set<String> topics = new TreeSet<>();
         waiting.forEach(partition -> catalog.name(partition).ifPresent(name -> topics.add(name.topic())));
-        topics.removeIf(topic -> group.members().values().stream()
-                .noneMatch(member -> member.profile().topics().contains(topic)));
+        topics.removeIf(topic -> !group.hasCrashed()
+                && group.members().values().stream()
+                        .noneMatch(member -> member.profile().topics().contains(topic)));
         return topics;
     }
 

@@ -16,7 +16,7 @@ import java.util.List;
  * Encodes the entries in the log of a coordinator: the version, whether the entry's time is sure, and a list of
  * commands. A command is its group, its code, and the other components of its record in their order.
  *
- * <p>The codes 11 to 13 and 17 to 22, and the fifth cause of a leave, need feature level 2. The codes 23 to 25 need level 3.
+ * <p>The codes 11 to 13 and 17 to 22, and the fifth cause of a leave, need feature level 2. The codes 23 to 26 need level 3.
  * A partition is named by its group id.
  */
 public final class CommandCodec {

@@ -71,6 +71,9 @@ public final class Group {
     /** That of the namespace for which the group counts. */
     private String prefix;
 
+    /** Only for the diagnosis. Snapshots lack it, so no rule may read it. */
+    boolean hasLostMember;
+
     Kind kind = Kind.MANAGED;
     Round round = Round.NONE;
     long generation;
@@ -171,6 +174,11 @@ public final class Group {
                                 .mapToLong(Staged::textBytes)
                                 .sum();
         };
+    }
+
+    /** Whether the group has no members, and the last one was removed by a timeout. */
+    public boolean hasCrashed() {
+        return hasLostMember && members.isEmpty();
     }
 
     /** Whether the members use Kafka's consumer group protocol. All do, or none. */

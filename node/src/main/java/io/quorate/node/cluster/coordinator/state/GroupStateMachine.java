@@ -275,6 +275,7 @@ public final class GroupStateMachine implements StateMachine {
         if (member == null || leave.joinedIn() != 0 && leave.joinedIn() != member.joinedIn()) {
             return Effect.unchanged(group);
         }
+        group.hasLostMember = leave.cause() != Command.Cause.LEFT && leave.cause() != Command.Cause.RESTARTS;
         boolean ofKafka = group.kind == Kind.CLASSIC || member.subscription().isPresent();
         Result<Effect> left = group.kind == Kind.MANAGED
                 ? ManagedRules.leave(group, member, leave.cause())
