@@ -17,6 +17,8 @@ import io.quorate.cli.cluster.HealthVerb;
 import io.quorate.cli.completion.CompletionVerb;
 import io.quorate.cli.completion.NamesVerb;
 import io.quorate.cli.context.ContextVerb;
+import io.quorate.cli.context.LoginVerb;
+import io.quorate.cli.context.LogoutVerb;
 import io.quorate.cli.deadletter.DeadLettersVerb;
 import io.quorate.cli.dev.DevVerb;
 import io.quorate.cli.events.EventsVerb;
@@ -47,6 +49,7 @@ import io.quorate.cli.support.SupportVerb;
 import io.quorate.cli.topic.TopicVerb;
 import io.quorate.cli.transaction.TransactionVerb;
 import io.quorate.client.QuorateException;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -145,6 +148,8 @@ final class CommandTree {
         verbs.put("quota", QuotaVerb::create);
         verbs.put("namespace", NamespaceVerb::create);
         verbs.put("context", ContextVerb::create);
+        verbs.put("login", LoginVerb::new);
+        verbs.put("logout", LogoutVerb::new);
         verbs.put("log", LogVerb::create);
         verbs.put("archive", ArchiveVerb::create);
         verbs.put("recover", RecoverVerb::create);
@@ -249,8 +254,8 @@ final class CommandTree {
             CliException known = CliException.of(refused);
             return print(known.reason(), known.getMessage(), known.hint(), known.exitCode());
         }
-        if (e instanceof UncheckedIOException io) {
-            return print("IO", CliException.describe(requireNonNull(io.getCause())), "", ExitCode.FAILED);
+        if ((e instanceof UncheckedIOException ? e.getCause() : e) instanceof IOException io) {
+            return print("IO", CliException.describe(io), "", ExitCode.FAILED);
         }
         return print("INTERNAL", e.toString(), "this is a bug; --verbose shows where", ExitCode.FAILED);
     }

@@ -2,6 +2,7 @@
 package io.quorate.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import io.quorate.wire.text.FileKind;
 import io.quorate.wire.text.OddCharacter;
@@ -31,6 +32,9 @@ import java.util.regex.Pattern;
 public final class Credentials {
     /** RFC 6750, section 2.1. */
     private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9._~+/-]+=*");
+
+    /** With the user's name. In base64 this still fits into the headers that any node accepts. */
+    private static final int MAX_PASSWORD_BYTES = 4_096;
 
     private final String description;
     private final Optional<String> user;
@@ -65,6 +69,16 @@ public final class Credentials {
     }
 
     /**
+     * For tokens that expire soon, such as those of OpenID Connect. The client asks when it connects, and then every
+     * second on a thread of its own. So the supplier should keep its token, and replace it well before it expires. If it
+     * throws later on, the client logs that and keeps the last token.
+     */
+    public static Credentials tokenSupplier(Supplier<String> tokens) {
+        requireNonNull(tokens, "tokens");
+        return new Credentials("a supplied token", Optional.empty(), () -> bearer(tokens.get()));
+    }
+
+    /**
      * Reads a password or token as the client does: as UTF-8, or as UTF-16 after a byte order mark, without the line end.
      *
      * @throws IllegalArgumentException if the file cannot be read, is empty or too large, or has several lines
@@ -92,26 +106,27 @@ public final class Credentials {
         }
         return "Basic "
                 + Base64.getEncoder()
-                        .encodeToString(bounded(user + ":" + password).getBytes(UTF_8));
+                        .encodeToString(bounded(user + ":" + password, MAX_PASSWORD_BYTES)
+                                .getBytes(UTF_8));
     }
 
     private static String bearer(String token) {
-        if (!TOKEN.matcher(bounded(token).strip()).matches()) {
+        if (!TOKEN.matcher(bounded(token, SecretFile.MAX_BYTES).strip()).matches()) {
             String odd = OddCharacter.in(token).stream()
                     .findFirst()
                     .map(first -> ", such as " + first.name())
                     .orElse("");
-            throw new IllegalArgumentException(
-                    "the token is empty, or has characters that no token has" + odd + "; copy it whole, from qrt_ on");
+            throw new IllegalArgumentException("the token is empty, or has characters that no token has" + odd
+                    + "; copy it whole, from qrt_ or eyJ on");
         }
         return "Bearer " + token.strip();
     }
 
-    private static String bounded(String secret) {
+    private static String bounded(String secret, int maxBytes) {
         int bytes = secret.getBytes(UTF_8).length;
-        if (bytes > SecretFile.MAX_BYTES) {
+        if (bytes > maxBytes) {
             throw new IllegalArgumentException(
-                    "the credentials have " + bytes + " bytes; at most " + SecretFile.MAX_BYTES + " can be sent");
+                    "the credentials have " + bytes + " bytes; at most " + maxBytes + " can be sent");
         }
         return secret;
     }

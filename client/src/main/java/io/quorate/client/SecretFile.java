@@ -9,8 +9,8 @@ import java.util.List;
 
 /** Reads a file with one password or token. No message quotes its content. */
 final class SecretFile {
-    /** In base64 this still fits into the 8 KiB that a node accepts for headers. */
-    static final int MAX_BYTES = 4_096;
+    /** The largest token of an issuer that a node accepts. */
+    static final int MAX_BYTES = 12 << 10;
 
     private SecretFile() {}
 

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +40,18 @@ class CredentialsTest {
     }
 
     @Test
+    @DisplayName("ask their supplier each time, and take the long token of an issuer")
+    void supplied() {
+        String large = "eyJ" + "a".repeat(12_000);
+        Iterator<String> tokens = List.of("first", large, "planted token").iterator();
+        Credentials credentials = Credentials.tokenSupplier(tokens::next);
+
+        assertEquals("Bearer first", credentials.authorization());
+        assertEquals("Bearer " + large, credentials.authorization());
+        refused("no token has", credentials::authorization);
+    }
+
+    @Test
     @DisplayName("are refused with the problem of their file, and without its content")
     void badFiles() throws Exception {
         Map<String, String> problems = Map.of(
@@ -46,8 +59,8 @@ class CredentialsTest {
                 "is empty",
                 "planted\nplanted",
                 "has 2 lines",
-                "planted".repeat(600),
-                "more than 4096 bytes",
+                "planted".repeat(1_800),
+                "more than 12288 bytes",
                 "plantedä",
                 "not text in UTF-8",
                 "planted token",

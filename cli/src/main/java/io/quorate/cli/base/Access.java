@@ -2,7 +2,11 @@
 package io.quorate.cli.base;
 
 import io.quorate.cli.local.DevKeys;
+import io.quorate.cli.token.LoginFailure;
+import io.quorate.cli.token.SavedLogin;
+import io.quorate.cli.token.TokenCommand;
 import io.quorate.client.ClientConfig;
+import io.quorate.client.Credentials;
 import io.quorate.client.grpc.DirectChannels;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -15,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +40,7 @@ public final class Access {
         KEY_FILE,
         USER,
         PASSWORD_FILE,
+        TOKEN_COMMAND,
         TOKEN_FILE,
         /** This secret and the next have no option, since other users of a machine can see arguments. */
         PASSWORD,
@@ -121,7 +127,7 @@ public final class Access {
      */
     public Access over(Access weaker) {
         Access merged = new Access(weaker.values);
-        if (!Collections.disjoint(values.keySet(), LOGIN)) {
+        if (hasLogin()) {
             merged.values.keySet().removeIf(key -> LOGIN.contains(key) && !completes(key, weaker));
         }
         merged.values.putAll(values);
@@ -153,6 +159,10 @@ public final class Access {
         return values.containsKey(key);
     }
 
+    public boolean hasLogin() {
+        return !Collections.disjoint(values.keySet(), LOGIN);
+    }
+
     /** For requests that are open to everybody. The connection stays encrypted. */
     public Access withoutLogin() {
         Access changed = new Access(values);
@@ -170,18 +180,42 @@ public final class Access {
         return words;
     }
 
+    /** The cluster to which a saved login belongs. */
+    public SavedLogin.Cluster clusterAt(List<String> addresses) {
+        return new SavedLogin.Cluster(
+                addresses,
+                get(Key.CA_FILE)
+                        .map(file -> Path.of(file).normalize().toString())
+                        .orElse(""),
+                get(Key.SERVER_NAME).orElse(""));
+    }
+
     /** @throws CliException if the settings are incomplete or contradict each other, or if a file cannot be used */
     public ClientConfig configFor(List<String> addresses) {
+        if (has(Key.TOKEN_COMMAND) && (hasPassword() || has(Key.TOKEN) || has(Key.TOKEN_FILE))) {
+            throw CliException.usage("--token-command excludes any other token or password", "give one of them");
+        }
+        return configFor(addresses, get(Key.TOKEN_COMMAND).map(TokenCommand::tokensOf));
+    }
+
+    /** @param tokens with which the client logs in */
+    public ClientConfig configFor(List<String> addresses, Optional<Supplier<String>> tokens) {
         Map<String, String> variables = new HashMap<>();
         values.forEach((key, value) -> variables.put(key.variable(), value));
+        tokens.ifPresent(any -> variables.put(Key.USE_TLS.variable(), "true"));
         try {
-            ClientConfig config =
+            ClientConfig secured =
                     ClientConfig.of(addresses).withForwarding(forwards()).withSecurityFrom(variables);
+            ClientConfig config = tokens.map(Credentials::tokenSupplier)
+                    .map(secured::withCredentials)
+                    .orElse(secured);
             if (config.tls().isPresent()) {
                 // Reads the certificates now, so that no verb has to expect their errors. It opens no connection.
                 new DirectChannels(config).close();
             }
             return config;
+        } catch (LoginFailure e) {
+            throw CliException.of(e);
         } catch (IllegalArgumentException e) {
             throw CliException.usage(
                     withOptions(String.valueOf(e.getMessage())),

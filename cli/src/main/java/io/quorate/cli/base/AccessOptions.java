@@ -43,6 +43,13 @@ public final class AccessOptions {
             description = "Log in with the token in this file, in place of $QUORATE_TOKEN.")
     private @Nullable String tokenFile;
 
+    @Option(
+            names = "--token-command",
+            paramLabel = "COMMAND",
+            description =
+                    "Log in with the token that this shell command prints. It runs again before the token expires.")
+    private @Nullable String tokenCommand;
+
     @Option(names = "--cert-file", paramLabel = "FILE", description = "Log in with this certificate.")
     private @Nullable String certFile;
 
@@ -64,6 +71,7 @@ public final class AccessOptions {
                 .withGiven(Key.USER, user)
                 .withGiven(Key.PASSWORD_FILE, passwordFile)
                 .withGiven(Key.TOKEN_FILE, tokenFile)
+                .withGiven(Key.TOKEN_COMMAND, tokenCommand)
                 .withGiven(Key.CERT_FILE, certFile)
                 .withGiven(Key.KEY_FILE, keyFile)
                 .withGiven(Key.KEY_PASSWORD_FILE, keyPasswordFile)

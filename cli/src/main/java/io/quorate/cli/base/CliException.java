@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.base;
 
+import io.quorate.cli.token.LoginFailure;
 import io.quorate.client.QuorateException;
 import io.quorate.node.text.ShellWords;
 import java.io.IOException;
@@ -46,6 +47,11 @@ public final class CliException extends RuntimeException {
 
     public static CliException failed(String reason, String message, String hint) {
         return new CliException(ExitCode.FAILED, reason, message, hint, null);
+    }
+
+    public static CliException of(LoginFailure e) {
+        String reason = e.isPassing() ? "UNAVAILABLE" : "UNAUTHENTICATED";
+        return new CliException(ExitCode.ofReason(reason), reason, e.getMessage(), e.hint(), e);
     }
 
     /** An error of the client library. */
@@ -163,7 +169,8 @@ public final class CliException extends RuntimeException {
             case "TLS_FAILED" ->
                 "--ca-file FILE names the cluster's authority; quorate context list shows saved settings";
             case "UNAUTHENTICATED" ->
-                "log in with --user and --password-file, with --token-file, or with --cert-file and --key-file";
+                "log in with --user and --password-file, with --token-file, or with --cert-file and --key-file;"
+                        + " quorate login uses single sign-on";
             case "PERMISSION_DENIED" -> "quorate security status shows your user, quorate acl list its rights";
             case "QUOTA_EXCEEDED" -> "try again slower; quorate quota list shows the limits";
             case "OVERLOADED" -> "try again, or slower";

@@ -2,10 +2,16 @@
 package io.quorate.cli.base;
 
 import io.quorate.cli.output.TextBytes;
+import io.quorate.cli.token.SavedLogin;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
 import java.io.Console;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
@@ -51,12 +57,34 @@ public abstract class ClientVerb extends Verb {
     /** The addresses, TLS and login of this command. */
     protected final ClientConfig clientConfig() {
         if (config == null) {
-            Bootstrap cluster = bootstrap();
-            config = withTypedPassword(access.access(context).over(cluster.access()))
-                    .configFor(cluster.addresses())
+            List<String> addresses = bootstrap().addresses();
+            Access given = withTypedPassword(access());
+            config = (given.hasLogin() ? given.configFor(addresses) : given.configFor(addresses, savedTokens()))
                     .withRequestTimeout(timeout());
         }
         return config;
+    }
+
+    protected final Access access() {
+        return access.access(context).over(bootstrap().access());
+    }
+
+    /** What {@code quorate login} has saved for this cluster, the best match first. */
+    protected final List<SavedLogin> savedLogins() throws IOException {
+        Optional<Path> directory = Contexts.loginsDirectory(context);
+        return directory.isEmpty()
+                ? List.of()
+                : SavedLogin.of(directory.get(), access().clusterAt(bootstrap().addresses()));
+    }
+
+    private Optional<Supplier<String>> savedTokens() {
+        try {
+            List<SavedLogin> saved = savedLogins();
+            return saved.isEmpty() ? Optional.empty() : Optional.of(saved.get(0).tokens());
+        } catch (IOException closed) {
+            // After su or sudo, HOME may be closed to the command. The cluster says whether it needs a login.
+            return Optional.empty();
+        }
     }
 
     private Access withTypedPassword(Access given) {

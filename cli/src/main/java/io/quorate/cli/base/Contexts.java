@@ -95,6 +95,11 @@ public final class Contexts {
         }
     }
 
+    /** The place of the files of {@code quorate login}. */
+    public static Optional<Path> loginsDirectory(CliContext context) {
+        return file(context).map(file -> file.resolveSibling("logins"));
+    }
+
     private static Optional<Path> file(CliContext context) {
         return context.variable(FILE_KEY)
                 .or(() -> context.variable("XDG_CONFIG_HOME")

@@ -2,7 +2,8 @@
 /**
  * How does a user name a cluster and a login once, for all later commands?
  *
- * <p>{@link io.quorate.cli.context.ContextVerb} has all verbs.
+ * <p>{@link io.quorate.cli.context.ContextVerb} saves settings, and {@link io.quorate.cli.context.LoginVerb} the
+ * tokens of single sign-on.
  */
 @NullMarked
 package io.quorate.cli.context;

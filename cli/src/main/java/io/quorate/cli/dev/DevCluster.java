@@ -284,6 +284,7 @@ final class DevCluster {
                 new SupervisedFaults(directory, supervisor), () -> consoleSettings(supervisor), this::say);
         say("console  " + console.url(supervisor.keys().isPresent())
                 + (wish == 0 || wish == console.port() ? "" : " (port " + wish + " is in use)"));
+        supervisor.keys().ifPresent(keys -> say("         its user and password are in " + keys.adminFile()));
     }
 
     private DevConsole.Settings consoleSettings(DevSupervisor supervisor) {

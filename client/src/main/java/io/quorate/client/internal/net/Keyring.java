@@ -59,10 +59,10 @@ final class Keyring implements AutoCloseable {
         return authorization;
     }
 
-    /** Reads the files now. The future completes afterwards, or after a second if the disk hangs. */
+    /** Reads the files now. The future completes afterwards, or after five seconds if a disk or issuer hangs. */
     CompletableFuture<Void> refresh() {
         try {
-            return CompletableFuture.runAsync(this::reload, reader).orTimeout(1, TimeUnit.SECONDS);
+            return CompletableFuture.runAsync(this::reload, reader).orTimeout(5, TimeUnit.SECONDS);
         } catch (RejectedExecutionException closed) {
             return CompletableFuture.completedFuture(null);
         }
@@ -84,7 +84,7 @@ final class Keyring implements AutoCloseable {
             String problem = e instanceof IllegalArgumentException ? String.valueOf(e.getMessage()) : e.toString();
             problems.add(problem);
             if (!known.contains(problem)) {
-                LOG.warn("the client goes on with the earlier content of a file: {}", problem);
+                LOG.warn("the client goes on with its earlier certificates and credentials: {}", problem);
             }
         }
     }
