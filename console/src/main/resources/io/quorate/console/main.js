@@ -1,7 +1,7 @@
 // Starts the console. All screens are loaded at once, because the node that serves them may be the next to fail.
 import {connection} from './core/api.js';
 import {mount} from './core/draw.js';
-import {keepSession} from './core/session.js';
+import {startSession} from './core/session.js';
 import {access} from './screens/access.js';
 import {faults} from './screens/faults.js';
 import {groups} from './screens/groups.js';
@@ -27,4 +27,4 @@ const SCREENS = [
 ];
 
 mount(() => shell(SCREENS));
-void keepSession();
+void startSession();

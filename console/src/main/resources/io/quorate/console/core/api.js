@@ -32,6 +32,13 @@ export const connection = {
   /** Whether `quorate dev` serves this page. */
   dev: false,
   onUnauthenticated() {},
+  /**
+   * Renews the cookies of single sign-on if that is due, or if they are older than a call that was sent at `refusedMs` and refused.
+   * Returns whether there is such a login.
+   *
+   * @type {(refusedMs?: number) => Promise<boolean>}
+   */
+  renew: async () => false,
 };
 
 /**
@@ -78,16 +85,24 @@ export async function send(route, request, {signal, headers} = {}) {
     ...(connection.authorization && {Authorization: connection.authorization}),
     ...headers,
   };
-  const response = await fetch(url, {method, body, signal, headers: all, cache: 'no-store'}).catch(failure => {
+  const attempt = () => fetch(url, {method, body, signal, headers: all, cache: 'no-store'}).catch(failure => {
     throw Refusal.of(failure);
   });
+  // A password that the user has just typed says nothing about the login, and neither does an issuer's refusal.
+  const usesLogin = !headers?.Authorization && !route.includes(' /v1/login');
+  const sentMs = Date.now();
+  if (usesLogin) {
+    // No call waits for this, so that a silent issuer does not slow the console down.
+    void connection.renew();
+  }
+  const first = await attempt();
+  const response = first.status === 401 && usesLogin && await connection.renew(sentMs) ? await attempt() : first;
   connection.dev ||= response.headers.has('Quorate-Dev');
   if (response.ok) {
     return response;
   }
   const answer = await response.json().catch(() => undefined);
-  // A password that the user has just typed says nothing about the login.
-  if (response.status === 401 && !headers?.Authorization) {
+  if (response.status === 401 && usesLogin) {
     connection.onUnauthenticated();
   }
   throw new Refusal(response.status, answer?.error ?? {message: `the server answered with status ${response.status}`});

@@ -29,7 +29,7 @@ export function curl(route, request, headers = {}) {
   const {method, url, body} = encode(route, request);
   const user = session.me?.user?.name;
   const parts = [
-    ...(!user ? [] : isForeign(user) ? ['--cert', 'FILE', '--key', 'FILE'] : ['-u', user]),
+    ...(!user ? [] : user.startsWith('dn:') ? ['--cert', 'FILE', '--key', 'FILE'] : isForeign(user) ? ['--oauth2-bearer', 'TOKEN'] : ['-u', user]),
     ...(method === 'GET' || method === 'POST' ? [] : ['-X', method]),
     url.href,
     ...Object.entries(headers).flatMap(([name, value]) => ['-H', `${name}: ${value}`]),

@@ -1,7 +1,9 @@
 // Who the user is, and what the user may do. The node decides both; the page only asks.
 import {call, connection, Refusal} from './api.js';
 import {redraw} from './draw.js';
+import {sentence} from './format.js';
 import {forget, query} from './query.js';
+import {endingSignOn, finishSignOn} from './sign-on.js';
 
 const ASK_EVERY_MS = 5_000;
 
@@ -14,11 +16,13 @@ export const session = {
   me: undefined,
   /** A sentence about the login that the user should read. */
   notice: '',
+  /** After a logout or a refusal, the next single sign-on may be meant for another account. */
+  askAgain: false,
 };
 
 connection.onUnauthenticated = () => {
   if (session.state !== 'needs-login') {
-    end(session.me ? 'Your login has expired or was revoked.' : '');
+    end(session.me ? 'Your login has expired or was revoked.' : session.notice);
   }
 };
 
@@ -30,8 +34,26 @@ function end(notice) {
   redraw();
 }
 
+/** Completes a single sign-on that has led here, and then keeps the session. */
+export async function startSession() {
+  try {
+    if (await finishSignOn()) {
+      await call('GET /v1/whoami', {}).catch(async refusal => {
+        if (refusal.status === 401) {
+          await endingSignOn(() => call('DELETE /v1/login', {}).catch(() => undefined));
+          throw new Refusal(401, {message: `the issuer has let you in, but the cluster has not: ${refusal.message}`});
+        }
+      });
+    }
+  } catch (failure) {
+    Object.assign(session, {state: 'unknown', notice: sentence(Refusal.of(failure).message), askAgain: true});
+    await identify();
+  }
+  await keepSession();
+}
+
 /** Learns who the user is, now and then. This notices a revoked login on a screen that asks for nothing else. */
-export async function keepSession() {
+async function keepSession() {
   if (session.state === 'unknown' || (session.state === 'open' && !document.hidden)) {
     await (connection.authorization ? logIn(connection.authorization).catch(() => identify()) : identify());
   }
@@ -58,13 +80,13 @@ const rightsOf = me => JSON.stringify([me.user?.name, me.user?.administrator, me
 
 /** Throws a Refusal if the login is wrong. @param {string} authorization the value of the header */
 export async function logIn(authorization) {
-  const answer = await call('POST /v1/login', {}, {headers: {Authorization: authorization}});
+  const answer = await endingSignOn(() => call('POST /v1/login', {}, {headers: {Authorization: authorization}}));
   connection.authorization = answer.cookie ? '' : authorization;
   session.notice = answer.message ?? '';
   await identify();
 }
 
-/** A user such as dn:CN=shop has only its certificate, and neither passwords nor tokens. @param {string} user */
+/** A user such as dn:CN=shop or corp:user:ada has neither passwords nor tokens of the cluster. @param {string} user */
 export const isForeign = user => user.includes(':');
 
 /** @param {string} user @param {string} password */
@@ -72,8 +94,9 @@ export const basic = (user, password) =>
   `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)))}`;
 
 export async function logOut() {
+  session.askAgain = true;
   try {
-    await call('DELETE /v1/login', {});
+    await endingSignOn(() => call('DELETE /v1/login', {}));
     end('');
   } catch (failure) {
     const error = Refusal.of(failure);

@@ -83,6 +83,10 @@ async function read(own) {
           event = {...event, [String(field[1])]: line.slice(field[0].length)};
         } else if (line === '' && event.data) {
           const data = JSON.parse(event.data);
+          if (event.event === 'refusal' && data.error.reason === 'UNAUTHENTICATED') {
+            // The stream has outlived its token. The next one has the renewed token, or leads to the login.
+            return false;
+          }
           if (event.event === 'refusal') {
             throw new Refusal(data.error.reason === 'PERMISSION_DENIED' ? 403 : 400, data.error);
           }

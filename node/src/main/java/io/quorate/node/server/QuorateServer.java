@@ -323,6 +323,7 @@ public final class QuorateServer implements AutoCloseable {
                 network.memory(),
                 counted,
                 transport.features(),
+                issuerCalls,
                 () -> CompletableFuture.supplyAsync(() -> counted.prepareScrape(api()), loop)));
         http.ifPresent(HttpPorts::open);
         kafka.ifPresent(port -> onLoop(() -> port.open(

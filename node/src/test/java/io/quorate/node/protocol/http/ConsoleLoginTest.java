@@ -3,14 +3,20 @@ package io.quorate.node.protocol.http;
 
 import static io.quorate.node.protocol.http.SecuredNode.basic;
 import static io.quorate.node.protocol.http.SecuredNode.json;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import io.quorate.node.protocol.http.SecuredNode.Visitor;
+import io.quorate.node.testing.Await;
+import io.quorate.wire.oidc.TestIssuer;
+import io.quorate.wire.oidc.TestIssuerServer;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -20,28 +26,58 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("The console's login")
 @Timeout(120)
 class ConsoleLoginTest {
     private static final String CONSOLE = "Quorate-Console";
     private static final String ADMIN = basic("admin", SecuredNode.PASSWORD);
+    private static final String[] FROM_PAGE = {CONSOLE, "1"};
+    private static final String CODE =
+            "{'issuer': 'corp', 'code': 'c&', 'verifier': 'v', 'redirectUri': 'r'}".replace('\'', '"');
+    private static final long FAR_AWAY = Instant.parse("2200-01-01T00:00:00Z").toEpochMilli();
 
     @TempDir
     static Path directory;
 
     private static SecuredNode node;
     private static Visitor browser;
+    private static TestIssuerServer corp;
+
+    /** The next answer of the issuer's token endpoint, and the form that it has got last. */
+    private static volatile TestIssuer.Page tokens;
+
+    private static volatile String form;
 
     @BeforeAll
     static void start() throws Exception {
-        node = new SecuredNode(directory, "accept", "http.allowed_origins=https://app.example");
+        corp = new TestIssuerServer(directory);
+        corp.on("/corp/token", call -> {
+            form = new String(call.getRequestBody().readAllBytes(), UTF_8);
+            TestIssuerServer.answer(call, tokens.status(), tokens.body().replace('\'', '"'));
+        });
+        node = new SecuredNode(
+                directory,
+                "accept",
+                "http.allowed_origins=https://app.example",
+                "auth.issuer_origins=" + corp.setting());
+        node.admin.post(
+                "/v1/issuers",
+                "{'name': 'corp', 'settings': {'url': '" + corp.issuer.url
+                        + "', 'audience': 'quorate', 'clientId': 'page'}}");
+        node.admin.post("/v1/users", "{'user': 'corp:user:ada'}");
+        Await.until("the endpoints are known", () -> assertDoesNotThrow(() -> node.admin.get("/v1/login-issuers"))
+                .body()
+                .contains("/corp/token"));
         browser = node.visitor("");
     }
 
     @AfterAll
     static void stop() {
         node.close();
+        corp.close();
     }
 
     @Test
@@ -150,6 +186,77 @@ class ConsoleLoginTest {
         assertEquals(200, browser.get("/console/").statusCode());
     }
 
+    @Test
+    @DisplayName("redeems a code, splits a long token, and renews it with a short one although the old one is refused")
+    void signOn() throws Exception {
+        String large = corp.issuer.token("ada", FAR_AWAY, "x".repeat(8_400));
+        tokens = new TestIssuer.Page(
+                200, "{'access_token': '" + large + "', 'refresh_token': 'a; b', 'expires_in': '60'}");
+
+        HttpResponse<String> login = browser.send("POST", "/v1/login/code", CODE, FROM_PAGE);
+        List<String> cookies = cookiesOf(login);
+
+        assertEquals("{\"validForSeconds\":60,\"renewable\":true}\n", login.body());
+        assertEquals("client_id=page&code=c%26&code_verifier=v&grant_type=authorization_code&redirect_uri=r", form);
+        assertEquals(4, cookies.size());
+        assertTrue(cookies.stream().allMatch(cookie -> cookie.length() < 4_096));
+        assertEquals(200, whoAmI(String.join("; ", cookies)));
+
+        String small = corp.issuer.token("ada", FAR_AWAY);
+        tokens = new TestIssuer.Page(200, "{'access_token': '" + small + "'}");
+        String spoilt = String.join("; ", cookies).replace("quorate-1=", "quorate-3=");
+        assertEquals(401, whoAmI(spoilt));
+
+        assertEquals(
+                List.of("__Host-quorate=" + small, "__Host-quorate-2=", "__Host-quorate-3=", cookies.get(3)),
+                cookiesOf(renew(spoilt)));
+        assertEquals("client_id=page&grant_type=refresh_token&refresh_token=a%3B+b", form);
+    }
+
+    @ParameterizedTest(name = "{0} {1}")
+    @DisplayName("tells an issuer's refusal from its outage, quotes only the code of its error, and sets no cookie")
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            400 | {'error': 'invalid_grant', 'error_description': 'planted'} | 401 | refuses with invalid_grant
+            400 | {'error': 'planted text'}                                  | 503 | answers with status 400
+            502 | <html>planted                                              | 503 | answers with status 502
+            200 | {'access_token': 'planted; Domain=example'}                | 401 | has sent no token
+            """)
+    void badIssuer(int status, String body, int expected, String message) throws Exception {
+        tokens = new TestIssuer.Page(status, body);
+
+        HttpResponse<String> renewal = renew("__Host-quorate-renewal=corp.token");
+
+        assertRefused(expected, renewal);
+        assertTrue(renewal.body().contains(message) && !renewal.body().contains("planted"), renewal.body());
+    }
+
+    @Test
+    @DisplayName("calls no issuer for another site, without TLS, or for an incomplete request")
+    void badSignOn() throws Exception {
+        form = "";
+
+        assertRefused(
+                403,
+                browser.send("POST", "/v1/login/code", CODE, with(new String[0], "Origin", "https://app.example")));
+        assertRefused(401, browser.at("http", node.server.httpPort()).send("POST", "/v1/login/code", CODE, FROM_PAGE));
+        assertRefused(400, browser.send("POST", "/v1/login/code", "[".repeat(5_000), FROM_PAGE));
+        assertRefused(401, browser.send("POST", "/v1/login/code", CODE.replace("corp", "other"), FROM_PAGE));
+        assertRefused(401, renew("__Host-quorate-renewal=corp.%z"));
+        assertRefused(401, renew("other=1"));
+        assertEquals("", form);
+    }
+
+    private static HttpResponse<String> renew(String cookies) throws Exception {
+        return browser.send("POST", "/v1/login/renewal", "{}", CONSOLE, "1", "Cookie", cookies);
+    }
+
+    private static List<String> cookiesOf(HttpResponse<String> login) {
+        assertEquals(200, login.statusCode(), login.body());
+        return login.headers().allValues("Set-Cookie").stream()
+                .map(cookie -> cookie.split(";")[0])
+                .toList();
+    }
+
     private static String tokenOf(String user) throws Exception {
         return json(node.admin.post("/v1/tokens", "{'user': '" + user + "'}"))
                 .get("secret")
@@ -176,8 +283,7 @@ class ConsoleLoginTest {
     }
 
     private static String cookieOf(HttpResponse<String> login) {
-        assertEquals(200, login.statusCode(), login.body());
-        return login.headers().firstValue("Set-Cookie").orElseThrow().split(";")[0];
+        return cookiesOf(login).get(0);
     }
 
     private static void assertRefused(int status, HttpResponse<String> login) {

@@ -9,6 +9,7 @@ import io.quorate.node.protocol.http.exchange.Backend;
 import io.quorate.node.protocol.http.exchange.BrowserGuard;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.Extension;
+import io.quorate.node.protocol.http.exchange.LoginCookie;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
 import io.quorate.node.protocol.http.exchange.Problem;
 import io.quorate.node.protocol.http.exchange.RequestBody;
@@ -26,7 +27,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import org.eclipse.jetty.http.HttpHeader;
 
 /**
  * Keeps a browser's token in a cookie that scripts cannot read. It makes ordinary calls with the user's credentials, so
@@ -34,7 +34,8 @@ import org.eclipse.jetty.http.HttpHeader;
  */
 public final class ConsoleLogin implements Extension {
     private static final String PATH = "/v1/login";
-    private static final Duration LIFETIME = Duration.ofHours(8);
+    private static final String CODE = PATH + "/code";
+    private static final String RENEWAL = PATH + "/renewal";
 
     /** Tells the tokens of logins from the user's other tokens. */
     private static final String DESCRIPTION = "console login";
@@ -46,17 +47,19 @@ public final class ConsoleLogin implements Extension {
     private static final Duration TOKEN_WAIT = Duration.ofSeconds(5);
 
     private final Backend backend;
+    private final SignOn signOn;
 
     public ConsoleLogin(Backend backend) {
         this.backend = backend;
+        this.signOn = new SignOn(backend);
     }
 
     @Override
     public boolean serve(Exchange exchange, String path) {
-        if (!path.equals(PATH)) {
+        if (!List.of(PATH, CODE, RENEWAL).contains(path)) {
             return false;
         }
-        List<String> methods = List.of("POST", "DELETE");
+        List<String> methods = path.equals(PATH) ? List.of("POST", "DELETE") : List.of("POST");
         String method = exchange.request().getMethod();
         if (!methods.contains(method)) {
             exchange.refuseMethod(methods);
@@ -65,6 +68,10 @@ public final class ConsoleLogin implements Extension {
                     Reason.FORBIDDEN,
                     "only this node's own pages log in here, with the header " + BrowserGuard.CONSOLE_HEADER
                             + ": 1; programs send Authorization with each request")));
+        } else if (path.equals(CODE)) {
+            RequestBody.receive(exchange, body -> signOn.redeem(exchange, body));
+        } else if (path.equals(RENEWAL)) {
+            RequestBody.receive(exchange, body -> signOn.renew(exchange));
         } else if (method.equals("POST")) {
             RequestBody.requireEmpty(exchange, () -> logIn(exchange));
         } else {
@@ -103,8 +110,13 @@ public final class ConsoleLogin implements Extension {
 
     /** A pasted token is not revoked, because a program may use it too. */
     private void logOut(Exchange exchange) {
-        setCookie(exchange, "", Duration.ZERO);
-        Optional<String> own = BrowserGuard.cookieOf(exchange).flatMap(io.quorate.node.cluster.security.Token::idOf);
+        LoginCookie.TOKEN.set(exchange, "");
+        LoginCookie.RENEWAL.set(exchange, "");
+        if (LoginCookie.RENEWAL.of(exchange).isPresent()) {
+            signOn.revoke(exchange);
+            return;
+        }
+        Optional<String> own = LoginCookie.TOKEN.of(exchange).flatMap(io.quorate.node.cluster.security.Token::idOf);
         if (own.isEmpty()) {
             reply(exchange, object("revoked", false));
             return;
@@ -121,15 +133,6 @@ public final class ConsoleLogin implements Extension {
                                 exchange.refuse(problem);
                             }
                         });
-    }
-
-    private static void setCookie(Exchange exchange, String value, Duration lifetime) {
-        exchange.response()
-                .getHeaders()
-                .put(
-                        HttpHeader.SET_COOKIE,
-                        BrowserGuard.COOKIE + "=" + value + "; Max-Age=" + lifetime.toSeconds()
-                                + "; Path=/; Secure; HttpOnly; SameSite=Strict");
     }
 
     private static void reply(Exchange exchange, Map<String, Object> answer) {
@@ -166,7 +169,7 @@ public final class ConsoleLogin implements Extension {
 
         private void revoke(List<Token> oldest) {
             if (oldest.isEmpty()) {
-                create(LIFETIME);
+                create(LoginCookie.LIFETIME);
                 return;
             }
             calls.ask(
@@ -174,7 +177,7 @@ public final class ConsoleLogin implements Extension {
                     RevokeTokenRequest.newBuilder().setId(oldest.get(0).getId()).build(),
                     revoked -> revoke(oldest.subList(1, oldest.size())),
                     // Another login may have revoked it a moment ago. If the cause lasts, the next call meets it too.
-                    problem -> create(LIFETIME));
+                    problem -> create(LoginCookie.LIFETIME));
         }
 
         /** @param lifetime zero: the node's default */
@@ -196,7 +199,8 @@ public final class ConsoleLogin implements Extension {
 
         void keep(String cookie) {
             once(() -> {
-                setCookie(exchange, cookie, LIFETIME);
+                LoginCookie.TOKEN.set(exchange, cookie);
+                LoginCookie.RENEWAL.set(exchange, "");
                 reply(exchange, object("user", user, "cookie", true));
             });
         }

@@ -12,7 +12,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
@@ -31,14 +30,8 @@ import org.eclipse.jetty.http.HttpHeader;
 public final class BrowserGuard {
     public static final String CONSOLE_HEADER = "Quorate-Console";
 
-    /** A browser takes a cookie with this prefix only over TLS, and only for the host that sets it. */
-    public static final String COOKIE = "__Host-quorate";
-
     /** Marks a token in the cookie that the user has brought, and that the login has not created. */
     public static final String PASTED = "pasted.";
-
-    /** Other programs on this host may have set cookies that a strict parser would refuse. */
-    private static final Pattern LOGIN = Pattern.compile("(?:^|;) *" + COOKIE + "=([\\w.]{1,100}) *(?:;|$)");
 
     private static final Pattern ADDRESS = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}|\\[[0-9a-f:.]+]");
     private static final Pattern AFTER_NAME = Pattern.compile("\\.?(:[0-9]*)?$");
@@ -112,23 +105,11 @@ public final class BrowserGuard {
         return sameOrigin && "1".equals(request.get(CONSOLE_HEADER));
     }
 
-    /**
-     * The value of the console's cookie, if it counts. Browsers send it to localhost without TLS too, where it belongs to
-     * another cluster.
-     */
-    public static Optional<String> cookieOf(Exchange exchange) {
-        if (!isFromConsole(exchange) || exchange.tlsSession().isEmpty()) {
-            return Optional.empty();
-        }
-        Matcher cookie =
-                LOGIN.matcher(String.join(";", exchange.request().getHeaders().getValuesList(HttpHeader.COOKIE)));
-        return cookie.find() ? Optional.of(cookie.group(1)) : Optional.empty();
-    }
-
     /** The request's Authorization, or else the token in its cookie in the same form. */
     public static Optional<String> credentialsOf(Exchange exchange) {
-        return exchange.header("Authorization")
-                .or(() -> cookieOf(exchange).map(cookie -> "Bearer " + cookie.replace(PASTED, "")));
+        return exchange.header("Authorization").or(() -> LoginCookie.TOKEN
+                .of(exchange)
+                .map(cookie -> "Bearer " + cookie.substring(cookie.startsWith(PASTED) ? PASTED.length() : 0)));
     }
 
     /** A page can neither remove the Sec-Fetch headers nor the Origin. Browsers without them still name themselves. */

@@ -8,6 +8,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.door.login.Credentials;
 import io.quorate.node.door.login.TrustedProxies;
 import io.quorate.node.protocol.http.json.BadInputException;
 import io.quorate.node.protocol.rpc.SocketMemory;
@@ -16,6 +17,7 @@ import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.node.protocol.rpc.access.LoginHeaders;
 import io.quorate.node.protocol.rpc.access.TrustedOrigin;
 import io.quorate.v1.AppendRequest;
+import io.quorate.v1.IssuerServiceGrpc;
 import io.quorate.wire.Forwarding;
 import java.time.Duration;
 import java.util.List;
@@ -35,8 +37,8 @@ public final class NodeCalls {
     private static final long FIRST_PAUSE_MILLIS = 20;
     private static final int MAX_DOUBLINGS = 4;
 
-    /** Enough for the longest password. With the names of a certificate it still fits into the headers of gRPC. */
-    private static final int MAX_CREDENTIAL_CHARS = 2_000;
+    /** Enough for the longest token. With the names of a certificate it still fits into the headers of gRPC. */
+    private static final int MAX_CREDENTIAL_CHARS = "Bearer ".length() + Credentials.Bearer.MAX_LENGTH;
 
     private final Backend node;
     private final Exchange exchange;
@@ -108,7 +110,7 @@ public final class NodeCalls {
             CallOptions options,
             Consumer<P> onResponse,
             Consumer<Optional<Problem>> onEnd) {
-        Metadata headers = headers();
+        Metadata headers = headers(method);
         ClientCall<Q, P> call = node.channel().newCall(method, options);
         boolean repeatable = exchange.request().getMethod().equals("GET")
                 || UnreadAnswers.changesNothing(method)
@@ -139,20 +141,23 @@ public final class NodeCalls {
     }
 
     /** The HTTP server has no rights of its own. Each call carries the credentials of the client. */
-    private Metadata headers() {
+    private Metadata headers(MethodDescriptor<?, ?> method) {
         Metadata headers = new Metadata();
         headers.put(Forwarding.HEADER, Forwarding.ALWAYS);
-        BrowserGuard.credentialsOf(exchange).ifPresent(credentials -> {
-            // gRPC would drop any other value, and write it to the log.
-            if (credentials.length() > MAX_CREDENTIAL_CHARS
-                    || !credentials.chars().allMatch(c -> c >= ' ' && c <= '~')) {
-                throw new BadInputException(
-                        "Authorization",
-                        "must have at most " + MAX_CREDENTIAL_CHARS
-                                + " printable ASCII characters; send Bearer with a token, or Basic with base64");
-            }
-            headers.put(LoginHeaders.AUTHORIZATION, credentials);
-        });
+        // A browser needs the issuers when the token in its cookie has expired.
+        boolean withCookie = !method.equals(IssuerServiceGrpc.getListLoginIssuersMethod());
+        (withCookie ? BrowserGuard.credentialsOf(exchange) : exchange.header("Authorization"))
+                .ifPresent(credentials -> {
+                    // gRPC would drop any other value, and write it to the log.
+                    if (credentials.length() > MAX_CREDENTIAL_CHARS
+                            || !credentials.chars().allMatch(c -> c >= ' ' && c <= '~')) {
+                        throw new BadInputException(
+                                "Authorization",
+                                "must have at most " + MAX_CREDENTIAL_CHARS
+                                        + " printable ASCII characters; send Bearer with a token, or Basic with base64");
+                    }
+                    headers.put(LoginHeaders.AUTHORIZATION, credentials);
+                });
         Request request = exchange.request();
         Page.at(exchange.path()).ifPresent(page -> headers.put(TrustedOrigin.PAGE, page.operation));
         List<String> hops = request.getHeaders().getValuesList(HttpHeader.X_FORWARDED_FOR);

@@ -57,6 +57,8 @@ public final class Port extends ServerConnector {
         HttpConfiguration settings = new HttpConfiguration();
         settings.setSendServerVersion(false);
         settings.setRequestHeaderSize(HttpLimits.HEADER_BYTES);
+        // The console's cookies may be as large.
+        settings.setMaxResponseHeaderSize(HttpLimits.HEADER_BYTES);
         // Each connection would have a cache of its own, which is larger than all its other memory.
         settings.setHeaderCacheSize(0);
         // The name of a group may have any of these. The router splits the path before it decodes the parts.
