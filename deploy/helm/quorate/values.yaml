@@ -70,6 +70,9 @@ tls:
   source: secret
 # The Secret whose key "admin" has the line name:password. Empty: the chart makes RELEASE-admin, with a random password.
 adminSecret: ""
+# true: the nodes may fetch the keys of this Kubernetes, so that pods can log in with their service accounts. For that they
+# get a token of their own ServiceAccount, and https://kubernetes.default.svc in settings.auth.issuer_origins.
+podLogins: false
 # Further names and IP addresses by which clients reach the cluster, such as that of a load balancer, or RELEASE.NAMESPACE.svc
 # with a cluster domain other than cluster.local. Give them to `deploy/helm/secure -h` too.
 hosts: []
@@ -80,7 +83,7 @@ networkPolicy:
   clients: all
   # The same for the port 9094 of external. Behind a balancer, the source may be a worker.
   externalClients: all
-  # Lets the pods reach the nodes, DNS and the archive's ports, and nothing else unless another policy allows it.
+  # Lets the pods reach the nodes, DNS and the ports of the archive and the issuers, and nothing else unless another policy allows it.
   egress: false
 
 archive:

@@ -56,13 +56,16 @@ resources:
   limits: {{ include "quorate.limits" . }}
 {{- end }}
 
-{{/* The mounts and the volumes of the values "secrets" and "archive.secret". */}}
+{{/* The mounts and the volumes of the values "secrets", "archive.secret" and "podLogins". */}}
 {{- define "quorate.secretMounts" -}}
 {{- range $index, $secret := .Values.secrets }}
 - {name: secret-{{ $index }}, mountPath: /etc/quorate/secrets/{{ $secret }}, readOnly: true}
 {{- end }}
 {{- if eq (include "quorate.archiveCredentials" .) "file" }}
 - {name: archive, mountPath: /etc/quorate/archive, readOnly: true}
+{{- end }}
+{{- if .Values.podLogins }}
+- {name: kubernetes, mountPath: /etc/quorate/kubernetes, readOnly: true}
 {{- end }}
 {{- end }}
 
@@ -73,6 +76,23 @@ resources:
 {{- if eq (include "quorate.archiveCredentials" .) "file" }}
 - {name: archive, secret: {secretName: {{ quote .Values.archive.secret }}, defaultMode: 0440}}
 {{- end }}
+{{- if .Values.podLogins }}
+- name: kubernetes
+  projected:
+    defaultMode: 0440
+    sources:
+      - serviceAccountToken: {path: token}
+      - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
+{{- end }}
+{{- end }}
+
+{{/* The nodes' auth.issuer_origins, separated by commas. */}}
+{{- define "quorate.issuerOrigins" -}}
+{{- $origins := ((.Values.settings).auth).issuer_origins | default list | toStrings }}
+{{- if .Values.podLogins }}
+{{- $origins = append $origins "https://kubernetes.default.svc;ca_file=/etc/quorate/kubernetes/ca.crt;token_file=/etc/quorate/kubernetes/token" }}
+{{- end }}
+{{- join "," $origins }}
 {{- end }}
 
 {{/* It changes when the pods would restart. nodes.yaml has their template. */}}
@@ -116,7 +136,11 @@ resources:
 {{/* The value "settings" as options of `quorate server`, in a JSON array. Kubernetes reads $$ as $, and $(NAME) as a variable. */}}
 {{- define "quorate.settings" -}}
 {{- $options := list }}
-{{- range $section, $keys := .Values.settings }}
+{{- $settings := deepCopy (.Values.settings | default dict) }}
+{{- with include "quorate.issuerOrigins" . }}
+{{- $settings = mergeOverwrite $settings (dict "auth" (dict "issuer_origins" .)) }}
+{{- end }}
+{{- range $section, $keys := $settings }}
 {{- range $key, $value := $keys }}
 {{- if kindIs "slice" $value }}
 {{- $value = join "," $value }}

@@ -63,6 +63,9 @@
 {{- if $external.type }}
 {{- fail "external.type is set and tls.source is none, so strangers could read and delete everything; change one of them" }}
 {{- end }}
+{{- if .Values.podLogins }}
+{{- fail "podLogins is set, but logins need TLS and tls.source is none; change one of them" }}
+{{- end }}
 {{- if .Values.adminSecret }}
 {{- fail "adminSecret is set, but logins need TLS and tls.source is none; change one of them" }}
 {{- end }}

@@ -123,5 +123,15 @@ spec:
         - port: {{ eq . "web-identity" | ternary 443 80 }}
         {{- end }}
     {{- end }}
+    {{- with include "quorate.issuerOrigins" . }}
+    # The same for the issuers. A policy sees Kubernetes at the port behind its Service, which is mostly 443 or 6443.
+    - ports:
+        {{- range splitList "," . | compact }}
+        - port: {{ regexFind ":[0-9]+/?$" (splitList ";" . | first | trim) | trimAll ":/" | default 443 }}
+        {{- end }}
+        {{- if $.Values.podLogins }}
+        - port: 6443
+        {{- end }}
+    {{- end }}
 {{- end }}
 {{- end }}

@@ -69,6 +69,7 @@ class ChartTest {
             stopped={4}                               | the nodes are 1 to 3
             tls.source=none,service.type=LoadBalancer | strangers could read
             tls.source=none,adminSecret=mine          | logins need TLS
+            tls.source=none,podLogins=true            | logins need TLS
             monitoring.scrape=true                    | needs monitoring.tokenSecret
             networkPolicy.clients=none                | '/networkPolicy/clients'
             networkPolicy.clients[0].app=shop         | 'app' not allowed
@@ -283,6 +284,21 @@ class ChartTest {
         assertEquals(List.of("node"), texts(spec.get("egress"), "app.kubernetes.io/component"));
         assertEquals(List.of("53", "53"), texts(spec, "port"));
         assertEquals(List.of(), render("networkPolicy=false", "NetworkPolicy"));
+    }
+
+    @Test
+    @DisplayName(
+            "adds Kubernetes to the issuers of the settings, opens their ports, and mounts a token only on request")
+    void issuers() {
+        String values = "settings.auth.issuer_origins=https://id.example:8443;ca_file=/a:1,networkPolicy.egress=true";
+        String pod = pod(values + ",podLogins=true").toString();
+
+        assertTrue(pod.contains("origins=https://id.example:8443;ca_file=/a:1,https://kubernetes.default.svc;"), pod);
+        assertTrue(pod.contains("serviceAccountToken"), pod);
+        assertFalse(pod(values).toString().contains("serviceAccountToken"));
+        assertEquals(
+                List.of("53", "53", "8443", "443", "6443"),
+                texts(render(values + ",podLogins=true", "NetworkPolicy").get(1), "port"));
     }
 
     @Test
