@@ -74,9 +74,9 @@ public final class Authenticator {
         } else if (!origin.takesSecrets()) {
             then.accept(Stranger.IN_PLAIN_TEXT);
         } else if (credentials instanceof Credentials.Bearer bearer && bearer.isOfIssuer()) {
-            issuers.check(bearer.token(), origin, then);
+            issuers.check(bearer, origin, then);
         } else if (credentials instanceof Credentials.Bearer bearer) {
-            recheck.check(() -> byToken(bearer.token()), Login.class::isInstance, 0, then);
+            recheck.check(() -> byToken(bearer.token()), Login.class::isInstance, bearer.heldBytes(), then);
         } else if (credentials instanceof Credentials.Proof proof) {
             then.accept(scram.check(proof.exchange(), proof.message(), origin));
         } else if (!(credentials instanceof Credentials.Password shown)) {

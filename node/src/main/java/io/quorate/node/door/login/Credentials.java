@@ -60,6 +60,11 @@ public sealed interface Credentials {
         /** Tokens of issuers grow with their roles. */
         public static final int MAX_LENGTH = 12 << 10;
 
+        /** A call that waits has the token here and in its headers. */
+        long heldBytes() {
+            return 2L * token.length();
+        }
+
         /** The cluster's own tokens have no dot. */
         public boolean isOfIssuer() {
             return token.contains(".");

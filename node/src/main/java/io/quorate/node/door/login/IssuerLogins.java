@@ -30,7 +30,7 @@ final class IssuerLogins {
     private static final int CACHE_BYTES = 8 << 20;
     private static final int MAX_LINES_PER_MINUTE = 20;
 
-    private record Attempt(String token, HashCode hash, Origin origin) {}
+    private record Attempt(Credentials.Bearer bearer, HashCode hash, Origin origin) {}
 
     private final Security security;
     private final RecheckWhenCurrent recheck;
@@ -61,27 +61,24 @@ final class IssuerLogins {
         this.worker = worker;
     }
 
-    void check(String token, Origin origin, Consumer<Identity> then) {
+    void check(Credentials.Bearer bearer, Origin origin, Consumer<Identity> then) {
+        String token = bearer.token();
+        Attempt attempt = new Attempt(bearer, Hashing.sha256().hashString(token, UTF_8), origin);
         if (token.length() > Credentials.Bearer.MAX_LENGTH) {
-            answer(
-                    Stranger.explained(
-                            "",
-                            "the token has " + token.length() + " bytes, the limit is " + Credentials.Bearer.MAX_LENGTH
-                                    + "; have the issuer put fewer roles or claims into it"),
-                    origin,
-                    then);
+            String why = "the token has " + token.length() + " bytes, the limit is " + Credentials.Bearer.MAX_LENGTH
+                    + "; have the issuer put fewer roles or claims into it";
+            answer(Stranger.explained("", why), attempt, then);
             return;
         }
-        Attempt attempt = new Attempt(token, Hashing.sha256().hashString(token, UTF_8), origin);
         Login known = proven.getIfPresent(attempt.hash());
         if (known != null && known.whyNotVouchedFor(security.state()).isEmpty()) {
-            answer(known, origin, then);
+            answer(known, attempt, then);
         } else {
             List<Issuer> issuers = issuers();
             join(
                     verifying,
                     attempt,
-                    identity -> answer(identity, origin, then),
+                    identity -> answer(identity, attempt, then),
                     () -> verify(attempt, issuers, verdict -> {
                         if (verdict.identity() instanceof Login) {
                             verifying.answer(attempt.hash(), verdict.identity());
@@ -103,7 +100,8 @@ final class IssuerLogins {
     private static void join(WaitingLogins queue, Attempt attempt, Consumer<Identity> call, Runnable start) {
         if (!queue.hasRoom(attempt.origin().network(), attempt.hash())) {
             call.accept(WaitingLogins.OVERLOADED);
-        } else if (queue.add(attempt.origin().network(), attempt.hash(), call)) {
+        } else if (queue.add(
+                attempt.origin().network(), attempt.hash(), attempt.bearer().heldBytes(), call)) {
             start.run();
         }
     }
@@ -111,7 +109,7 @@ final class IssuerLogins {
     private void verify(Attempt attempt, List<Issuer> issuers, Consumer<Jwt.Verdict> then) {
         long nowMillis = security.timeMillis();
         worker.execute(() -> {
-            Jwt.Verdict verdict = Jwt.verify(attempt.token(), issuers, nowMillis);
+            Jwt.Verdict verdict = Jwt.verify(attempt.bearer().token(), issuers, nowMillis);
             loop.execute(() -> {
                 if (verdict.identity() instanceof Login login) {
                     proven.put(attempt.hash(), login);
@@ -134,10 +132,10 @@ final class IssuerLogins {
                         issuer -> security.whenKeysAreCurrent(issuer, again), () -> security.whenCurrent(again));
     }
 
-    private void answer(Identity verified, Origin origin, Consumer<Identity> then) {
+    private void answer(Identity verified, Attempt attempt, Consumer<Identity> then) {
         Consumer<Identity> logging = identity -> {
             if (identity instanceof Stranger stranger) {
-                log(stranger, origin);
+                log(stranger, attempt.origin());
             }
             then.accept(identity);
         };
@@ -145,7 +143,7 @@ final class IssuerLogins {
             recheck.check(
                     () -> login.withFewRoles(security.state()).unlessEnded(security),
                     Login.class::isInstance,
-                    0,
+                    attempt.bearer().heldBytes(),
                     logging);
         } else {
             logging.accept(verified);

@@ -97,7 +97,7 @@ final class Passwords {
             then.accept(guesses.slowed(attempt.user()));
         } else if (!waiting.hasRoom(attempt.network(), attempt.fingerprint())) {
             then.accept(WaitingLogins.OVERLOADED);
-        } else if (waiting.add(attempt.network(), attempt.fingerprint(), then)) {
+        } else if (waiting.add(attempt.network(), attempt.fingerprint(), 0, then)) {
             security.whenCurrent(() -> hash(attempt, password));
         }
     }

@@ -21,6 +21,9 @@ final class WaitingLogins {
     static final int MAX_PASSWORDS_PER_ADDRESS = 16;
     private static final int MAX_CALLS_PER_ADDRESS = 1_024;
 
+    /** A call with a long token counts as several. */
+    private static final int BYTES_PER_CALL = 4 << 10;
+
     /** This many addresses can fill the queue together. */
     private static final int SHARES = 8;
 
@@ -31,13 +34,13 @@ final class WaitingLogins {
                             Reason.OVERLOADED,
                             "too many logins wait on this node; the limits are " + MAX_PASSWORDS_PER_ADDRESS
                                     + " passwords or tokens and " + MAX_CALLS_PER_ADDRESS
-                                    + " calls for an address, and " + SHARES
+                                    + " calls for an address (fewer with long tokens), and " + SHARES
                                     + " times that in all; send again")
                     .retryAfter(RETRY_MILLIS),
             "",
             "too many logins at once");
 
-    private record Waiting(String network, List<Consumer<Identity>> calls) {}
+    private record Waiting(String network, long weight, List<Consumer<Identity>> calls) {}
 
     private final Map<HashCode, Waiting> byFingerprint = new LinkedHashMap<>();
 
@@ -55,12 +58,17 @@ final class WaitingLogins {
 
     private static boolean fits(Collection<Waiting> present, int shares, boolean isNew) {
         return (!isNew || present.size() < shares * MAX_PASSWORDS_PER_ADDRESS)
-                && present.stream().mapToInt(other -> other.calls().size()).sum() < shares * MAX_CALLS_PER_ADDRESS;
+                && present.stream()
+                                .mapToLong(
+                                        other -> other.weight() * other.calls().size())
+                                .sum()
+                        < shares * MAX_CALLS_PER_ADDRESS;
     }
 
     /** Returns true for the first call with this password. */
-    boolean add(String network, HashCode fingerprint, Consumer<Identity> call) {
-        Waiting waiting = byFingerprint.computeIfAbsent(fingerprint, absent -> new Waiting(network, new ArrayList<>()));
+    boolean add(String network, HashCode fingerprint, long heldBytes, Consumer<Identity> call) {
+        Waiting waiting = byFingerprint.computeIfAbsent(
+                fingerprint, absent -> new Waiting(network, 1 + heldBytes / BYTES_PER_CALL, new ArrayList<>()));
         waiting.calls().add(call);
         return waiting.calls().size() == 1;
     }

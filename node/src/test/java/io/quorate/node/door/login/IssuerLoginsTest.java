@@ -45,6 +45,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The token of an issuer")
 class IssuerLoginsTest {
@@ -264,6 +266,28 @@ class IssuerLoginsTest {
                 answers::add);
         loop.runAll();
         assertEquals(1, answers.stream().filter(Login.class::isInstance).count());
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @ValueSource(strings = {"of no issuer", "forged", "without a row"})
+    @DisplayName("counts with its length while calls wait, so that long ones do not fill the heap")
+    void boundedMemory(String kind) {
+        String padding = "a".repeat(8_500);
+        String token =
+                switch (kind) {
+                    case "of no issuer" -> padding;
+                    case "forged" -> "a." + padding;
+                    default -> issuer.token("bob", LATER, padding);
+                };
+        identify(token);
+        List<Identity> answers = new ArrayList<>();
+        for (int call = 0; call < 10_000; call++) {
+            authenticator.identify(new Credentials.Bearer(token), HOME, answers::add);
+        }
+
+        // A call has the token in its headers and in its credentials.
+        long waitingBytes = (10_000 - answers.size()) * 2L * token.length();
+        assertTrue(waitingBytes <= (kind.equals("forged") ? 4 : 32) << 20, waitingBytes + " bytes wait");
     }
 
     private String with(String claim, Object value) {
