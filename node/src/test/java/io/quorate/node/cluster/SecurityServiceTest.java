@@ -14,10 +14,13 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessChanges;
 import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.User;
+import io.quorate.node.cluster.security.issuer.Issuer;
 import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.door.access.Grant;
@@ -32,6 +35,7 @@ import io.quorate.node.testing.TimedLoop;
 import io.quorate.raft.Prng;
 import io.quorate.v1.CreateTokenResponse;
 import io.quorate.v1.ListTokensResponse;
+import io.quorate.wire.oidc.TestIssuer;
 import java.lang.reflect.Method;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -156,6 +160,29 @@ class SecurityServiceTest {
                         .distinct()
                         .count(),
                 "both passwords share the salt");
+    }
+
+    @Test
+    @DisplayName("lets an administrator by role switch security on, unless a rule denies its user the cluster")
+    void modeByRole() throws Exception {
+        SecuredCluster.change(cluster, new AccessChange.OfIssuer(new TestIssuer().withFixedKeys()));
+        call("createUser", "user: 'corp:role:ops' administrator: true");
+        call("createUser", "user: 'corp:user:eve'");
+        SecuredCluster.change(cluster, AccessChanges.add("deny corp:user:eve ALTER CLUSTER"));
+        call("setSecurityMode", "mode: SECURITY_MODE_OBSERVE");
+
+        login = withRole("corp:user:eve", "corp:role:ops");
+        assertEquals(
+                Reason.CHANGE_REFUSED,
+                call("setSecurityMode", "mode: SECURITY_MODE_ON").refusal.reason());
+        login = withRole("corp:user:ada", "corp:role:ops");
+        assertAnswer("setSecurityMode", "mode: SECURITY_MODE_ON", "");
+    }
+
+    private Login withRole(String user, String role) {
+        Issuer corp = node.state().issuers().named("corp").orElseThrow();
+        return new Login(
+                user, corp.stamp(), Login.Kind.ISSUER, corp.keys().get(0).thumbprint(), Long.MAX_VALUE, List.of(role));
     }
 
     @Test

@@ -133,7 +133,7 @@ public sealed interface AccessChange {
         }
     }
 
-    /** @param by the user who asks; empty without a login */
+    /** @param by the user who asks, or its role; empty without a login */
     record SetMode(SecurityMode mode, String by) implements AccessChange {
         @Override
         public Kind kind() {
