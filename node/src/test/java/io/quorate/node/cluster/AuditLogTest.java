@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -131,6 +132,34 @@ class AuditLogTest {
 
         assertEquals(64, read(ACTIONS, "Trim", "user").size());
         assertEquals(6, read(REFUSALS, "Trim", "user").size());
+    }
+
+    @Test
+    @DisplayName("gives all users of a role one share of its actions, and an administrator by role all of them")
+    void floodOfRole() throws Exception {
+        SecuredCluster.change(cluster, new AccessChange.CreateUser("k8s:role:a", false, Optional.empty(), List.of()));
+        SecuredCluster.change(cluster, new AccessChange.CreateUser("k8s:role:b", true, Optional.empty(), List.of()));
+        cluster.run(2_000);
+        for (int i = 10; i < 80; i++) {
+            auditWithRole("k8s:user:" + i, "k8s:role:a", "Trim");
+            auditWithRole("k8s:user:ada", "k8s:role:b", "AddAcls");
+        }
+
+        assertEquals(6, read(REFUSALS, "Trim", "user").size());
+        assertEquals(70, read(ACTIONS, "AddAcls", "user").size());
+    }
+
+    private void auditWithRole(String user, String role, String action) {
+        security(cluster.node(1))
+                .audit(new AuditEvent(
+                        AuditEvent.Outcome.DONE,
+                        user,
+                        "",
+                        "192.0.2.1",
+                        action,
+                        "orders",
+                        "x".repeat(3_967),
+                        List.of(role)));
     }
 
     @Test

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.security;
 
 import io.quorate.node.api.InternalTopic;
+import java.util.List;
 
 /**
  * An entry for the audit log. The texts may come from strangers: the log shortens and escapes them. They must not
@@ -13,6 +14,7 @@ import io.quorate.node.api.InternalTopic;
  * @param action the method, for example "DeleteTopic"
  * @param resource the object of the action
  * @param detail the arguments of an action, or the cause of a refusal
+ * @param roles of the login. They only decide where an action is stored
  */
 public record AuditEvent(
         Outcome outcome,
@@ -21,9 +23,21 @@ public record AuditEvent(
         String address,
         String action,
         String resource,
-        String detail) {
+        String detail,
+        List<String> roles) {
     /** The internal topic of the audit log. */
     public static final String TOPIC = InternalTopic.AUDIT.topic();
+
+    public AuditEvent(
+            Outcome outcome,
+            String user,
+            String credential,
+            String address,
+            String action,
+            String resource,
+            String detail) {
+        this(outcome, user, credential, address, action, resource, detail, List.of());
+    }
 
     /** An event without a credential. */
     public AuditEvent(Outcome outcome, String user, String address, String action, String resource, String detail) {

@@ -613,6 +613,13 @@ public final class Caller {
 
     private void audit(Action.Kind action, Outcome outcome, String user, String resource, String detail) {
         security.audit(new AuditEvent(
-                outcome, user, credentials.label(origin), origin.address(), action.name(), resource, detail));
+                outcome,
+                user,
+                credentials.label(origin),
+                origin.address(),
+                action.name(),
+                resource,
+                detail,
+                actor().roles()));
     }
 }

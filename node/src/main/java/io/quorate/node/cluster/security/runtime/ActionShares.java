@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** Counts the bytes that each user or namespace has added to the audit log's actions on this node, one day at a time. */
+/** Counts the bytes that each user, role or namespace has added to the audit log's actions on this node, one day at a time. */
 final class ActionShares {
     /** In the 90 days of the log, this adds up to less than a tenth of a partition. */
     private static final long BYTES_PER_DAY = 256 << 10;

@@ -15,9 +15,12 @@ import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.namespace.Namespace;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Resource;
+import io.quorate.node.cluster.security.User;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.raft.Prng;
@@ -116,26 +119,18 @@ final class AuditLog {
             sums.add(event, node.time().millis());
             return false;
         }
-        // A team's administrator can add users at will, so they have one share.
-        String holder = metadata.registry()
-                .access()
-                .namespaces()
-                .ofUser(event.user())
-                .map(Namespace::prefix)
-                .orElse(event.user());
-        boolean floods = shares.isUsedUp(holder, now()) && !isTrusted(event.user());
+        AccessState access = metadata.registry().access();
+        Actor actor = new Actor(event.user(), event.roles());
+        // A team can add users at will, here or at an issuer. So those of a namespace or a role have one share.
+        String row = access.rowsOf(actor).stream().map(User::name).findFirst().orElse(event.user());
+        String holder = access.namespaces().ofUser(row).map(Namespace::prefix).orElse(row);
+        boolean floods = shares.isUsedUp(holder, now())
+                && !access.decide(actor, Operation.ALTER, Resource.CLUSTER).allowed();
         String json = (floods ? refusals : actions).queue.add(event, node.time().millis(), 1);
         shares.count(holder, json.length());
         // This line remains if the node dies before the topic has the event.
         LOG.info("audit: {}", json);
         return true;
-    }
-
-    private boolean isTrusted(String user) {
-        return metadata.registry()
-                .access()
-                .decide(user, Operation.ALTER, Resource.CLUSTER)
-                .allowed();
     }
 
     /** Sends all events now. Goes on when they are stored, or after a second. */
