@@ -62,7 +62,7 @@ final class WaitingLogins {
                                 .mapToLong(
                                         other -> other.weight() * other.calls().size())
                                 .sum()
-                        < shares * MAX_CALLS_PER_ADDRESS;
+                        < (long) shares * MAX_CALLS_PER_ADDRESS;
     }
 
     /** Returns true for the first call with this password. */
