@@ -25,9 +25,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -272,6 +274,34 @@ class SecurityVerbsTest {
         ok("namespace delete shop.");
         says(0, "shop.orders", "topic list");
         says(2, "there is no namespace", "namespace describe shop.");
+    }
+
+    @Test
+    @DisplayName("a namespace beyond its limit of bytes shows a rounded size, and a refused append names the cure")
+    void fullNamespace() {
+        ok("topic create full.log");
+        byte[] incompressible = new byte[150_000];
+        new Random(1).nextBytes(incompressible);
+        Ran filled = new CliUnderTest(directory, Map.of("HOME", directory.toString()))
+                .withInput(Base64.getEncoder().encodeToString(incompressible) + "\n")
+                .run("append", "full.log");
+        assertEquals(0, filled.exitCode(), filled::toString);
+        ok("namespace create full. --max-stored-bytes 1KiB");
+
+        String shown;
+        do {
+            shown = ok("namespace describe full. -o json");
+        } while (!shown.contains("\"full\":true") || !shown.matches("(?s).*\"storedBytes\":\\d{6}.*"));
+
+        says(0, "KiB of 1KiB", "namespace describe full.");
+        Ran refused;
+        do {
+            refused = run("append full.log --timeout 1s --delivery-timeout 1s");
+            assertTrue(refused.exitCode() != 0, refused::toString);
+        } while (!refused.err().contains("the limit is 1KiB"));
+        assertTrue(refused.err().contains("appends resume when the namespace has room"), refused::toString);
+        ok("namespace delete full.");
+        ok("topic delete full.log");
     }
 
     @Test

@@ -70,7 +70,8 @@ final class NamespaceOutput {
     /** Returns for example "12 of 90". */
     private static String usage(NamespaceInfo row, Limit limit) {
         Function<Long, String> text = limit == Limit.STORED_BYTES ? ByteSize::formatWithUnit : String::valueOf;
-        return Optional.ofNullable(row.usage().get(limit)).map(text).orElse("?")
+        Function<Long, String> rounded = limit == Limit.STORED_BYTES ? ByteSize::formatRounded : text;
+        return Optional.ofNullable(row.usage().get(limit)).map(rounded).orElse("?")
                 + Optional.ofNullable(row.limits().get(limit))
                         .map(most -> " of " + text.apply(most))
                         .orElse("");
