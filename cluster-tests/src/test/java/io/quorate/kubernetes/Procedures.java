@@ -53,6 +53,7 @@ final class Procedures {
 
     private Procedures() {
         steps.put("install", this::install);
+        steps.put("log-in-pod", this::logInPod);
         steps.put("upgrade", this::upgrade);
         steps.put("drain", this::drainWorker);
         steps.put("lose-volume", this::loseVolume);
@@ -127,6 +128,7 @@ final class Procedures {
         // The optimising compilers of five nodes would take most of a small machine.
         release.set("javaOptions", "-XX:TieredStopAtLevel=1");
         release.set("userId", "assigned");
+        release.set("podLogins", "true");
         release.helm("").refused("a LimitRange gives each container a limit of 50m");
         release.set("cpuLimit", "2");
         release.set("external", "{type: TLSRoute, domain: " + Outside.DOMAIN + ", gateway: {name: edge}}");
@@ -162,6 +164,39 @@ final class Procedures {
                 "Kafka's clients can connect",
                 () -> release.quorate("explain --kafka").exitCode() == 0);
         startWriter();
+    }
+
+    /** The nodes fetch the keys of Kubernetes, and the namespace of a pod is its role. */
+    private void logInPod() {
+        for (String command : List.of(
+                "issuer add k8s --url https://kubernetes.default.svc.cluster.local --audience log --roles-claim"
+                        + " \"kubernetes.io\".namespace --keys-url https://kubernetes.default.svc/openid/v1/jwks",
+                "user add k8s:role:shop",
+                "acl add k8s:role:shop --allow write --topic shop.orders",
+                "topic create shop.orders")) {
+            release.quorate(command + PATIENTLY).succeeded();
+        }
+        release.kubectl("create configmap log-ca --from-file ca.crt=" + release.file("log-ca.crt"))
+                .succeeded();
+        release.kubectl("create --validate=false -f cluster-tests/programs/kubernetes/application.yaml")
+                .succeeded();
+
+        logInWith("-n shop create token default").refused("UNAUTHENTICATED");
+        logInWith("-n default create token default --audience log").refused("UNAUTHENTICATED");
+        logInWith("-n shop create token default --audience log").succeeded();
+        release.kubectl(
+                        "wait pod/application --for=jsonpath={.status.containerStatuses[0].state.terminated} --timeout 3m")
+                .succeeded();
+        assertTrue(
+                release.quorate("read shop.orders").succeeded().contains("from a pod"),
+                () -> release.kubectl("logs application").toString());
+
+        release.kubectl("delete pod/application --wait=false").succeeded();
+        release.quorate("topic delete shop.orders").succeeded();
+    }
+
+    private Command logInWith(String kubectl) {
+        return release.quorate(Map.of("QUORATE_TOKEN_COMMAND", "kubectl " + kubectl), "topic list" + PATIENTLY);
     }
 
     private Command secure(String options, String directory) {
