@@ -23,6 +23,7 @@ import io.quorate.node.protocol.rpc.TraceHeader;
 import io.quorate.node.protocol.rpc.access.AccessGuard;
 import io.quorate.node.protocol.rpc.access.ForwardedCaller;
 import io.quorate.raft.log.NodeId;
+import io.quorate.v1.IssuerServiceGrpc;
 import io.quorate.wire.Forwarding;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -44,6 +45,11 @@ public final class Relays {
     private static final int MAX_READS = (64 << 20) / PeerChannels.WINDOW_BYTES;
 
     private static final Pattern NAMED_NODE = Pattern.compile(Forwarding.NODE + "([1-9][0-9]{0,8})");
+
+    /** Any node answers this call. A stranger may keep it open, so it must hold neither its headers nor a relay. */
+    private static final String FOR_STRANGERS =
+            IssuerServiceGrpc.getListLoginIssuersMethod().getFullMethodName();
+
     private static final Context.Key<Entrance<?, ?>> ENTRANCE = Context.key("relayed call");
 
     final Door door;
@@ -122,6 +128,9 @@ public final class Relays {
         @Override
         public <Q, P> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+            if (call.getMethodDescriptor().getFullMethodName().equals(FOR_STRANGERS)) {
+                return next.startCall(call, new Metadata());
+            }
             String wish = headers.get(Forwarding.HEADER);
             if (wish == null || !wish.startsWith(Forwarding.NODE)) {
                 return next.startCall(call, headers);

@@ -12,6 +12,10 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -26,9 +30,13 @@ import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.GrpcServers;
 import io.quorate.node.protocol.rpc.guard.RequestGuard;
+import io.quorate.node.protocol.rpc.security.IssuerGrpcService;
 import io.quorate.node.server.NettyEventLoop;
 import io.quorate.node.testing.FakeSecurity;
 import io.quorate.raft.log.NodeId;
+import io.quorate.v1.IssuerServiceGrpc;
+import io.quorate.v1.ListLoginIssuersRequest;
+import io.quorate.v1.ListLoginIssuersResponse;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.MultiAppendRequest;
 import io.quorate.v1.MultiAppendResponse;
@@ -45,6 +53,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
@@ -60,18 +69,22 @@ class RelaysTest {
     private final List<Server> servers = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private volatile Optional<Channel> toNamed;
+    private Function<ServerServiceDefinition, ServerServiceDefinition> guard;
     private Channel entrance;
 
     @BeforeEach
     void start() throws IOException {
         toNamed = Optional.of(serve(new NamedNode().bindService()));
         Door door = new FakeSecurity(loop).door(Assertions::fail);
-        ServerServiceDefinition own = new LogServiceGrpc.LogServiceImplBase() {}.bindService();
         Relays relays = new Relays(door, new NodeId(1), node -> toNamed);
+        guard = own -> relays.serve(own, FakeSecurity.guard(door));
+        entrance = entranceTo(new LogServiceGrpc.LogServiceImplBase() {}.bindService());
+    }
+
+    private Channel entranceTo(ServerServiceDefinition own) throws IOException {
         Metadata wish = new Metadata();
         wish.put(Forwarding.HEADER, Forwarding.NODE + 2);
-        entrance = ClientInterceptors.intercept(
-                serve(relays.serve(own, FakeSecurity.guard(door))), MetadataUtils.newAttachHeadersInterceptor(wish));
+        return ClientInterceptors.intercept(serve(guard.apply(own)), MetadataUtils.newAttachHeadersInterceptor(wish));
     }
 
     @AfterEach
@@ -117,6 +130,27 @@ class RelaysTest {
         toNamed = Optional.empty();
 
         assertTrue(isMarkedUnsent(write().failure.get()));
+    }
+
+    @Test
+    @DisplayName("answers a call that needs no login itself and without its headers, so a stranger holds nothing")
+    void stranger() throws Exception {
+        List<String> kept = new CopyOnWriteArrayList<>();
+        ServerInterceptor keeper = new ServerInterceptor() {
+            @Override
+            public <Q, P> ServerCall.Listener<Q> interceptCall(
+                    ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+                kept.addAll(headers.keys());
+                return next.startCall(call, headers);
+            }
+        };
+
+        ListLoginIssuersResponse offer = IssuerServiceGrpc.newBlockingStub(
+                        entranceTo(ServerInterceptors.intercept(new IssuerGrpcService("own"), keeper)))
+                .listLoginIssuers(ListLoginIssuersRequest.getDefaultInstance());
+
+        assertEquals("own", offer.getClusterId());
+        assertEquals(List.of(), kept);
     }
 
     /** The read stays open. */
