@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -360,6 +361,14 @@ class AccessMatrixTest {
             assertEquals(List.of(Guest.OK, Guest.OK), createUsers(there, user));
             assertEquals(List.of(DENIED, DENIED), createUsers(there, user.replace("yard", "hall")));
         }
+        // This node forwards the change, with all roles of a token of nearly 12 KiB.
+        String[] roles = IntStream.range(0, 46)
+                .mapToObj(number -> number == 0 ? "yard" : number + "x".repeat(180))
+                .toArray(String[]::new);
+        String large =
+                cluster.issuer.token("ada", Instant.now().plusSeconds(3_600).toEpochMilli(), roles);
+        assertEquals(11, large.length() >> 10);
+        assertEquals(List.of(Guest.OK, Guest.OK), createUsers(role.withToken(large), "yard.large"));
     }
 
     /** Returns the outcomes over gRPC and HTTP. */
