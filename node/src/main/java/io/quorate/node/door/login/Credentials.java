@@ -60,6 +60,11 @@ public sealed interface Credentials {
         /** Tokens of issuers grow with their roles. */
         public static final int MAX_LENGTH = 12 << 10;
 
+        public static String tooLong(String token) {
+            return "the token has " + token.length() + " bytes, the limit is " + MAX_LENGTH
+                    + "; have the issuer put fewer roles or claims into it";
+        }
+
         /** A call that waits has the token here and in its headers. */
         long heldBytes() {
             return 2L * token.length();

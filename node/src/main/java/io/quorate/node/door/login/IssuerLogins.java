@@ -65,9 +65,7 @@ final class IssuerLogins {
         String token = bearer.token();
         Attempt attempt = new Attempt(bearer, Hashing.sha256().hashString(token, UTF_8), origin);
         if (token.length() > Credentials.Bearer.MAX_LENGTH) {
-            String why = "the token has " + token.length() + " bytes, the limit is " + Credentials.Bearer.MAX_LENGTH
-                    + "; have the issuer put fewer roles or claims into it";
-            answer(Stranger.explained("", why), attempt, then);
+            answer(Stranger.explained("", Credentials.Bearer.tooLong(token)), attempt, then);
             return;
         }
         Login known = proven.getIfPresent(attempt.hash());

@@ -231,6 +231,12 @@ class ConsoleLoginTest {
     }
 
     @Test
+    @DisplayName("keeps no token that is too long to log in, because each later request would fail")
+    void longToken() throws Exception {
+        badIssuer(200, "{'access_token': '" + "a".repeat(12_289) + "'}", 401, "12289 bytes, the limit is 12288");
+    }
+
+    @Test
     @DisplayName("calls no issuer for another site, without TLS, or for an incomplete request")
     void badSignOn() throws Exception {
         form = "";

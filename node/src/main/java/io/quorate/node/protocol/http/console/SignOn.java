@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.door.login.Credentials.Bearer;
 import io.quorate.node.protocol.http.exchange.Backend;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.LoginCookie;
@@ -96,7 +97,10 @@ final class SignOn {
     /** @param earlier the refresh token that stays if the issuer sends none */
     private static void keep(Exchange exchange, String issuer, FlatJson answer, String earlier) {
         String access = answer.text("access_token");
-        if (!LoginCookie.TOKEN.takes(access)) {
+        if (access.length() > Bearer.MAX_LENGTH) {
+            refuse(exchange, Bearer.tooLong(access));
+            return;
+        } else if (!LoginCookie.TOKEN.takes(access)) {
             refuse(exchange, "the issuer " + issuer + " has sent no token that fits into the cookies");
             return;
         }

@@ -17,7 +17,6 @@ import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.node.protocol.rpc.access.LoginHeaders;
 import io.quorate.node.protocol.rpc.access.TrustedOrigin;
 import io.quorate.v1.AppendRequest;
-import io.quorate.v1.IssuerServiceGrpc;
 import io.quorate.wire.Forwarding;
 import java.time.Duration;
 import java.util.List;
@@ -110,7 +109,7 @@ public final class NodeCalls {
             CallOptions options,
             Consumer<P> onResponse,
             Consumer<Optional<Problem>> onEnd) {
-        Metadata headers = headers(method);
+        Metadata headers = headers();
         ClientCall<Q, P> call = node.channel().newCall(method, options);
         boolean repeatable = exchange.request().getMethod().equals("GET")
                 || UnreadAnswers.changesNothing(method)
@@ -141,23 +140,20 @@ public final class NodeCalls {
     }
 
     /** The HTTP server has no rights of its own. Each call carries the credentials of the client. */
-    private Metadata headers(MethodDescriptor<?, ?> method) {
+    private Metadata headers() {
         Metadata headers = new Metadata();
         headers.put(Forwarding.HEADER, Forwarding.ALWAYS);
-        // A browser needs the issuers when the token in its cookie has expired.
-        boolean withCookie = !method.equals(IssuerServiceGrpc.getListLoginIssuersMethod());
-        (withCookie ? BrowserGuard.credentialsOf(exchange) : exchange.header("Authorization"))
-                .ifPresent(credentials -> {
-                    // gRPC would drop any other value, and write it to the log.
-                    if (credentials.length() > MAX_CREDENTIAL_CHARS
-                            || !credentials.chars().allMatch(c -> c >= ' ' && c <= '~')) {
-                        throw new BadInputException(
-                                "Authorization",
-                                "must have at most " + MAX_CREDENTIAL_CHARS
-                                        + " printable ASCII characters; send Bearer with a token, or Basic with base64");
-                    }
-                    headers.put(LoginHeaders.AUTHORIZATION, credentials);
-                });
+        BrowserGuard.credentialsOf(exchange).ifPresent(credentials -> {
+            // gRPC would drop any other value, and write it to the log.
+            if (credentials.length() > MAX_CREDENTIAL_CHARS
+                    || !credentials.chars().allMatch(c -> c >= ' ' && c <= '~')) {
+                throw new BadInputException(
+                        "Authorization",
+                        "must have at most " + MAX_CREDENTIAL_CHARS
+                                + " printable ASCII characters; send Bearer with a token, or Basic with base64");
+            }
+            headers.put(LoginHeaders.AUTHORIZATION, credentials);
+        });
         Request request = exchange.request();
         Page.at(exchange.path()).ifPresent(page -> headers.put(TrustedOrigin.PAGE, page.operation));
         List<String> hops = request.getHeaders().getValuesList(HttpHeader.X_FORWARDED_FOR);
