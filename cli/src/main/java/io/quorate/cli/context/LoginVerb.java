@@ -64,9 +64,10 @@ public final class LoginVerb extends ClientVerb {
         Access anonymous = access().withoutLogin().with(Access.Key.USE_TLS, true);
         ListLoginIssuersResponse offer = offerOf(anonymous.configFor(addresses), addresses);
         LoginIssuer issuer = chosenFrom(offer.getIssuersList());
+        // The client id decides where the token works. A cluster could name any audience.
         terminal()
-                .error("the cluster " + offer.getClusterId() + " asks for a token of " + issuer.getUrl() + " for "
-                        + issuer.getAudience());
+                .error("the cluster " + offer.getClusterId() + " asks for a token of " + issuer.getUrl()
+                        + " for the client " + issuer.getClientId());
         String caFile = issuerCaFile == null
                 ? ""
                 : context.workingDirectory().resolve(issuerCaFile).toString();
