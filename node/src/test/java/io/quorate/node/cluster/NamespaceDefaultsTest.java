@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -59,6 +60,16 @@ class NamespaceDefaultsTest {
         assertEquals("2 x 1 60000", shapeOf(create("shop.open", 0, 0, Map.of())));
         assertEquals("1 x 3 5", shapeOf(create("shop.named", 1, 3, Map.of("segment.ms", "5"))));
         assertEquals("1 x 3 604800000", shapeOf(create("other", 0, 0, Map.of())));
+    }
+
+    @Test
+    @DisplayName("compact a new topic if they have that policy, unless its creator decides otherwise")
+    void compaction() {
+        namespace(0, 0, Map.of("cleanup.policy", "compact")).value();
+
+        assertTrue(create("shop.open", 1, 1, Map.of()).settings().isCompacted());
+        assertFalse(create("shop.off", 1, 1, Map.of("compaction", "off")).settings().isCompacted());
+        assertFalse(create("shop.log", 1, 1, Map.of("cleanup.policy", "delete")).settings().isCompacted());
     }
 
     @ParameterizedTest(name = "namespace {0}, topic {1}: {2}")

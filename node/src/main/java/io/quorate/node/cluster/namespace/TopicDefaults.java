@@ -45,7 +45,12 @@ public record TopicDefaults(int partitions, int replicationFactor, TopicSettings
     public TopicSettings.Change forCreation(TopicSettings.Change asked) {
         Map<String, String> all = new TreeMap<>(asked.values());
         settings.values().keySet().forEach(name -> all.putIfAbsent(name, ""));
-        return filledIn(new TopicSettings.Change(all));
+        TopicSettings.Change filled = filledIn(new TopicSettings.Change(all));
+        // The switch guards topics that are older than compaction, and no namespace is.
+        boolean compactsByDefault = !asked.applyTo(TopicSettings.DEFAULT).asksForCompaction()
+                && filled.applyTo(TopicSettings.DEFAULT).asksForCompaction()
+                && filled.get(TopicSetting.COMPACTION).isEmpty();
+        return compactsByDefault ? filled.with(TopicSetting.COMPACTION, "on") : filled;
     }
 
     /**
