@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ClusterChange;
@@ -68,8 +68,11 @@ class NamespaceDefaultsTest {
         namespace(0, 0, Map.of("cleanup.policy", "compact")).value();
 
         assertTrue(create("shop.open", 1, 1, Map.of()).settings().isCompacted());
-        assertFalse(create("shop.off", 1, 1, Map.of("compaction", "off")).settings().isCompacted());
-        assertFalse(create("shop.log", 1, 1, Map.of("cleanup.policy", "delete")).settings().isCompacted());
+        assertFalse(
+                create("shop.off", 1, 1, Map.of("compaction", "off")).settings().isCompacted());
+        assertFalse(create("shop.log", 1, 1, Map.of("cleanup.policy", "delete"))
+                .settings()
+                .isCompacted());
     }
 
     @ParameterizedTest(name = "namespace {0}, topic {1}: {2}")
