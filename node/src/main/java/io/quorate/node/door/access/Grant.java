@@ -188,6 +188,18 @@ public final class Grant {
         security().change(allowed ? change : change.delegatedTo(caller.actor()), answer);
     }
 
+    /** Returns the caller's name, or that of the role through which it has this right. */
+    public String holderOf(Right right) {
+        AccessState state = security().state();
+        return caller.actor()
+                .names()
+                .filter(name -> caller.may(right)
+                        && state.decide(name, right.operation(), right.resource())
+                                .allowed())
+                .findFirst()
+                .orElse(caller.actor().user());
+    }
+
     public Delegation delegation() {
         return caller.delegation();
     }

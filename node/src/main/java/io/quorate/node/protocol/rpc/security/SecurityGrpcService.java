@@ -11,7 +11,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessMessages;
 import io.quorate.node.cluster.security.AccessState;
-import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.Decision;
 import io.quorate.node.cluster.security.ForeignName;
 import io.quorate.node.cluster.security.Operation;
@@ -72,7 +71,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 
 /**
  * Implements {@code quorate.v1.SecurityService} with a node's {@link Security}. The door has checked the caller's
@@ -152,24 +150,14 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     @Override
     public void setSecurityMode(SetSecurityModeRequest request, StreamObserver<SetSecurityModeResponse> client) {
         checked(client, () -> {
-            AccessChange set = new AccessChange.SetMode(SecurityArguments.mode(request), callerOrItsRole());
+            AccessChange set = new AccessChange.SetMode(
+                    SecurityArguments.mode(request),
+                    CurrentCall.grant().holderOf(new Right(Operation.ALTER, Resource.CLUSTER)));
             change(
                     client,
                     once(request, request.getRequestId()).apply(set),
                     changed -> SetSecurityModeResponse.getDefaultInstance());
         });
-    }
-
-    /** The registry asks whether this one name may alter the cluster. A role must not hide a denial for the user. */
-    private static String callerOrItsRole() {
-        AccessState state = security().state();
-        Actor actor = CurrentCall.caller().actor();
-        return actor.names()
-                .filter(name -> Stream.of(actor, Actor.of(name))
-                        .allMatch(who -> state.decide(who, Operation.ALTER, Resource.CLUSTER)
-                                .allowed()))
-                .findFirst()
-                .orElse(actor.user());
     }
 
     @Override
