@@ -302,6 +302,9 @@ class AccessMatrixTest {
         assertTrue(lead.ask(SecurityServiceGrpc.getRevokeTokenMethod(), "{id: '" + id + "'}")
                 .value()
                 .getRevoked());
+        String outside = lead.ask(SecurityServiceGrpc.getCreateUserMethod(), "{user: api}")
+                .text();
+        assertTrue(outside.contains("administers only the namespace"), outside);
         String why = "which has a right on the cluster";
         Await.until("the refusal is stored with its cause", () -> {
             assertTrue(lead.ask(SecurityServiceGrpc.getDeleteUserMethod(), "{user: mall.root}")

@@ -569,7 +569,7 @@ public final class Caller {
                 .filter(right -> !may(right))
                 .findFirst()
                 .map(right -> new Objection(
-                        right.refusalFor(user),
+                        right.refusalFor(user, delegation().prefixes()),
                         user,
                         right.printable().label(),
                         right.operation().label() + ": " + decide(right).explanation()));

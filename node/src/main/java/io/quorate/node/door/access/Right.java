@@ -6,6 +6,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Resource;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /** An operation on a resource that a request needs. The resource is named as in the request, and may not exist. */
@@ -34,15 +35,24 @@ public record Right(Operation operation, Resource resource) {
         return new Resource(resource.kind(), UNPRINTABLE.matcher(start).replaceAll("?"));
     }
 
-    /** Repeats only the request, so it reveals neither the rules nor whether the resource exists. */
-    Refusal refusalFor(String user) {
+    /**
+     * Reveals neither the rules nor whether the resource exists.
+     *
+     * @param prefixes of the namespaces that the user administers
+     */
+    Refusal refusalFor(String user, List<String> prefixes) {
         Resource shown = printable();
         String scope = equals(topic(Operation.DELETE, resource.name()))
                 ? "; the right delete is also needed to trim a topic or to change its retention"
                 : "";
+        // A team's administrator who has left out the prefix needs no further right.
+        String team = prefixes.isEmpty() || prefixes.stream().anyMatch(resource.name()::startsWith)
+                ? ""
+                : ", and administers only the namespace \"" + prefixes.get(0) + "\""
+                        + (prefixes.size() > 1 ? " and " + (prefixes.size() - 1) + " more" : "");
         return Refusal.of(
                         Reason.PERMISSION_DENIED,
-                        "user \"" + user + "\" may not " + operation.label() + " " + shown.label()
+                        "user \"" + user + "\" may not " + operation.label() + " " + shown.label() + team
                                 + "; 'quorate acl check' says why, and an administrator can allow it with 'quorate acl add'"
                                 + scope)
                 .with("user", user)

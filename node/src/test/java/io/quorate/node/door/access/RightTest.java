@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.cluster.security.Operation;
+import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +22,18 @@ class RightTest {
         assertFalse(refusal(Right.group(Operation.DELETE, "orders")).contains("retention"));
     }
 
-    private static String refusal(Right right) {
-        return right.refusalFor("alice").message();
+    @Test
+    @DisplayName("names the user's namespace, only if the resource is outside it")
+    void namespace() {
+        String text = refusal(Right.topic(Operation.CREATE, "orders"), "shop.");
+
+        assertTrue(text.contains("topic \"orders\", and administers only the namespace \"shop.\"; "), text);
+        assertTrue(refusal(Right.ALTER_CLUSTER, "bank.", "shop.").contains("\"bank.\" and 1 more; "));
+        assertFalse(refusal(Right.topic(Operation.READ, "shop.denied"), "bank.", "shop.")
+                .contains("namespace"));
+    }
+
+    private static String refusal(Right right, String... prefixes) {
+        return right.refusalFor("alice", List.of(prefixes)).message();
     }
 }
