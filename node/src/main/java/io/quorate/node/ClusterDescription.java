@@ -21,6 +21,7 @@ import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.group.MemberId;
@@ -287,7 +288,13 @@ final class ClusterDescription {
                         .restores()
                         .whyNotServed(topic.name())
                         .map(Refusal::message)
-                        .orElse(""));
+                        .orElse(""),
+                metadata.registry()
+                        .access()
+                        .namespaces()
+                        .of(topic.name())
+                        .filter(Namespace::full)
+                        .map(Namespace::prefix));
     }
 
     ClusterView.PartitionView partition(TopicState topic, int number) {

@@ -326,6 +326,7 @@ public record ClusterView(
     /**
      * @param settings the effective settings, with the cluster's limits applied
      * @param earlierPartitionCounts the numbers of partitions from which the topic has grown, rising
+     * @param fullNamespace the prefix of its namespace while that is at its limit of stored bytes
      */
     public record TopicView(
             String name,
@@ -333,14 +334,15 @@ public record ClusterView(
             TopicSettings settings,
             List<PartitionView> partitions,
             List<Integer> earlierPartitionCounts,
-            String unfinishedRestore) {
+            String unfinishedRestore,
+            Optional<String> fullNamespace) {
         public TopicView {
             partitions = List.copyOf(partitions);
             earlierPartitionCounts = List.copyOf(earlierPartitionCounts);
         }
 
         public TopicView(String name, int replicationFactor, TopicSettings settings, List<PartitionView> partitions) {
-            this(name, replicationFactor, settings, partitions, List.of(), "");
+            this(name, replicationFactor, settings, partitions, List.of(), "", Optional.empty());
         }
 
         /** Returns the topic as Kafka's clients see it: with the number of replicas that was asked for. */
@@ -356,7 +358,8 @@ public record ClusterView(
                                     .map(partition -> partition.listing(count))
                                     .toList(),
                             earlierPartitionCounts,
-                            unfinishedRestore);
+                            unfinishedRestore,
+                            fullNamespace);
         }
     }
 

@@ -15,13 +15,18 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.VirtualCluster.Answer;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.state.Usage.Capacity;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.Finding;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.Namespace;
+import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.NamespaceGauge;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.v1.DescribeClusterResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -235,6 +240,35 @@ class NamespaceLimitsTest {
         NamespaceGauge gauge = new NamespaceGauge("shop.", "stored_bytes", usage().get(Limit.STORED_BYTES), 300L << 10);
         List<NamespaceGauge> all = gauges.get(cluster.metadataLeader().id().value());
         assertTrue(all.contains(gauge), gauge + " in " + all);
+    }
+
+    @Test
+    @DisplayName("at its limit of bytes is named in the explanation of its topics, until the limit is raised")
+    void explained() {
+        start(1, Capacity.LARGE);
+        cluster.topic("shop.orders");
+        change(new AccessChange.CreateNamespace(shop(Map.of(Limit.STORED_BYTES, 1L))));
+
+        assertEquals(
+                List.of("appends are refused as DISK_FULL, because namespace \"shop.\" is at its limit of stored bytes;"
+                        + " reads and trims still work"),
+                outages("shop.orders"));
+        assertEquals(List.of(), outages("events"));
+
+        change(new AccessChange.AlterNamespace(shop(Map.of(Limit.STORED_BYTES, 1L << 30))));
+
+        assertEquals(List.of(), outages("shop.orders"));
+    }
+
+    private List<String> outages(String topic) {
+        Map<Integer, DescribeClusterResponse> views = new TreeMap<>();
+        cluster.running()
+                .forEach(node -> views.put(
+                        node.id().value(), ViewCodec.toProto(node.api().view(), "1", "")));
+        return TopicDiagnosis.of(new Evidence(views, Map.of()), topic, OptionalInt.of(0)).get(0).findings().stream()
+                .filter(finding -> finding.severity() == Finding.Severity.OUTAGE)
+                .map(Finding::sentence)
+                .toList();
     }
 
     @Test

@@ -4,6 +4,7 @@ package io.quorate.node.cluster.diagnosis;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Finding.Severity;
+import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.v1.EventKind;
 import io.quorate.v1.Partition;
 import java.util.EnumSet;
@@ -86,6 +87,9 @@ final class Diagnosis {
             TransactionDiagnosis.add(
                     partition, CompactionDiagnosis.settingsOf(topic).isCompacted(), findings);
             CompactionDiagnosis.add(topic, partition, findings);
+            if (topic.hasFullNamespace()) {
+                addFullNamespace(topic.getFullNamespace());
+            }
         });
         addRegistry();
         addRefusals();
@@ -101,6 +105,17 @@ final class Diagnosis {
         return unreported.isEmpty()
                 ? "appends and reads are served, all " + group.replicas().size() + " replicas are there"
                 : ClusterDiagnosis.noneKnown("problem", unreported);
+    }
+
+    private void addFullNamespace(String prefix) {
+        findings.add(
+                Cause.DISK_FULL,
+                Severity.OUTAGE,
+                "appends are refused as DISK_FULL, because namespace \"" + prefix
+                        + "\" is at its limit of stored bytes; reads and trims still work",
+                List.of(),
+                "trim or delete its topics, shorten their retention, or ask an administrator of the cluster for "
+                        + Limit.STORED_BYTES.cure(prefix));
     }
 
     private void addRegistry() {

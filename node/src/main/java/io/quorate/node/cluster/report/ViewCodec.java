@@ -98,6 +98,7 @@ public final class ViewCodec {
                 topic.addDefaultSettings(SettingsCodec.encode(name, String.valueOf(settings.get(setting))));
             }
         });
+        view.fullNamespace().ifPresent(topic::setFullNamespace);
         view.partitions().forEach(partition -> topic.addPartitions(toProto(partition)));
         return topic.build();
     }
