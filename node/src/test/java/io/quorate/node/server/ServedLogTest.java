@@ -238,11 +238,11 @@ class ServedLogTest {
                         "quorate.v1.ClusterService",
                         "quorate.v1.GroupService",
                         "quorate.v1.InspectionService",
+                        "quorate.v1.IssuerService",
                         "quorate.v1.LogService",
                         "quorate.v1.NamespaceService",
                         "quorate.v1.SearchService",
                         "quorate.v1.SecurityService",
-                        "quorate.v1.IssuerService",
                         "quorate.v1.TopicService",
                         "quorate.v1.TransactionService"),
                 answer.get().getListServicesResponse().getServiceList().stream()

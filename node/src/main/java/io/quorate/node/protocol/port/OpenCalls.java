@@ -30,16 +30,23 @@ public final class OpenCalls implements ServerInterceptor {
     /** Enough for the largest default batch at 70 KiB a second. */
     private static final Duration REQUEST_TIME = Duration.ofSeconds(60);
 
+    /** A call keeps its headers while it is open. Few calls may have long ones, such as a token with hundreds of roles. */
+    private static final int LONG_HEADERS = 4 << 10;
+
+    private static final int CALLS_PER_LONG_CALL = 8;
+
     private static final long RETRY_MILLIS = 1_000;
 
     private final EventLoop loop;
     private final NetworkThread network;
     private final FairShares<ClientStream> open;
+    private final FairShares<ClientStream> withLongHeaders;
 
     public OpenCalls(EventLoop loop, NetworkThread network, int maxCalls) {
         this.loop = loop;
         this.network = network;
         this.open = new FairShares<>(maxCalls, FairShares.Victim.NEWEST);
+        this.withLongHeaders = new FairShares<>(Math.max(1, maxCalls / CALLS_PER_LONG_CALL), FairShares.Victim.NEWEST);
     }
 
     @Override
@@ -50,15 +57,11 @@ public final class OpenCalls implements ServerInterceptor {
         if (stream.isEmpty()) {
             return new ServerCall.Listener<>() {}; // The connection has closed.
         }
-        Optional<ClientStream> loser =
-                open.add(requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)), stream.get());
-        if (loser.equals(stream)) {
-            StatusRuntimeException status = ErrorMapping.toStatus(full());
-            call.close(status.getStatus(), status.getTrailers());
+        boolean isLong = headers.toString().length() > LONG_HEADERS;
+        if ((isLong && !admit(withLongHeaders, call, stream.get())) || !admit(open, call, stream.get())) {
+            withLongHeaders.remove(stream.get());
             return new ServerCall.Listener<>() {};
         }
-        // The other call may have had an effect, so its client is not invited to repeat it.
-        loser.ifPresent(other -> loop.execute(() -> other.end(ErrorMapping.brokenOff(full()))));
         EventLoop.Timer patience = call.getMethodDescriptor().getType().clientSendsOneMessage()
                 ? loop.schedule(REQUEST_TIME.toNanos(), () -> stream.get().end(ErrorMapping.toStatus(tooSlow())))
                 : () -> {};
@@ -68,6 +71,7 @@ public final class OpenCalls implements ServerInterceptor {
                         ended -> {
                             patience.cancel();
                             open.remove(stream.get());
+                            withLongHeaders.remove(stream.get());
                         },
                         this::onLoop);
         return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
@@ -79,6 +83,20 @@ public final class OpenCalls implements ServerInterceptor {
         };
     }
 
+    /** Gives the call a place, or refuses it and returns false. */
+    private boolean admit(FairShares<ClientStream> places, ServerCall<?, ?> call, ClientStream stream) {
+        Optional<ClientStream> loser =
+                places.add(requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)), stream);
+        if (loser.filter(stream::equals).isPresent()) {
+            StatusRuntimeException status = ErrorMapping.toStatus(full(places));
+            call.close(status.getStatus(), status.getTrailers());
+            return false;
+        }
+        // The other call may have had an effect, so its client is not invited to repeat it.
+        loser.ifPresent(other -> loop.execute(() -> other.end(ErrorMapping.brokenOff(full(places)))));
+        return true;
+    }
+
     private void onLoop(Runnable task) {
         if (loop.inEventLoop()) {
             task.run();
@@ -87,11 +105,12 @@ public final class OpenCalls implements ServerInterceptor {
         }
     }
 
-    private Refusal full() {
+    private Refusal full(FairShares<ClientStream> places) {
+        String calls = places == open ? " open calls" : " open calls with more than 4 KiB of headers";
         return Refusal.of(
                         Refusal.Reason.OVERLOADED,
-                        "this node has its limit of " + open.limit()
-                                + " open calls, and this address has the most of them; end some")
+                        "this node has its limit of " + places.limit() + calls
+                                + ", and this address has the most of them; end some")
                 .retryAfter(RETRY_MILLIS);
     }
 

@@ -15,8 +15,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessLimits;
+import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Token;
@@ -26,11 +30,14 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
+import io.quorate.wire.oidc.TestIssuer;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -131,6 +138,14 @@ class StoredAccessTest {
     @Test
     @DisplayName("have a command for every kind of change, which is read as it was written")
     void commands() {
+        Namespace.Edit edit = new Namespace.Edit(
+                "shop.",
+                Map.of(Limit.REPLICAS, 90L, Limit.GROUPS, 0L),
+                OptionalInt.of(0),
+                OptionalInt.empty(),
+                new TopicSettings.Change(Map.of("segment.ms", "5", "retention.ms", "")),
+                List.of("ada"),
+                List.of("corp:role:ops"));
         List<AccessChange> changes = new ArrayList<>(HISTORY);
         changes.addAll(List.of(
                 new AccessChange.Bootstrap("root", password("b"), true),
@@ -153,7 +168,13 @@ class StoredAccessTest {
                 new AccessChange.RevokeToken("t"),
                 new AccessChange.Once("k", new AccessChange.CreateToken(BOUND)),
                 remove("allow ada ALL CLUSTER"),
-                quota("*", 0, -1, 3, -1)));
+                quota("*", 0, -1, 3, -1),
+                new AccessChange.CreateNamespace(edit),
+                new AccessChange.AlterNamespace(edit),
+                new AccessChange.DeleteNamespace("shop."),
+                new AccessChange.SetFull("shop.", Set.of(Limit.STORED_BYTES, Limit.OFFSETS)),
+                new AccessChange.OfIssuer(new TestIssuer().withFixedKeys()),
+                disable("shop.api").delegatedTo(new Actor("corp:user:ada", List.of("corp:role:ops")))));
 
         changes.stream()
                 .map(Change.Access::new)

@@ -77,7 +77,8 @@ class HttpsTest {
     }
 
     @TestFactory
-    @DisplayName("open only health to strangers, and each route only to users with its right:")
+    @DisplayName(
+            "open only health and the issuers for a login to strangers, and each route only to users with its right:")
     Stream<DynamicTest> matrix() throws Exception {
         String token = admin.post("/v1/tokens", "{'validForMs': 1}");
         Visitor expired = node.visitor("Bearer "
@@ -94,7 +95,8 @@ class HttpsTest {
                         Routes.ALL.stream().map(route -> new Target(route.name(), route.method(), route.path())),
                         Stream.of(Page.values()).map(page -> new Target(page.operation, "GET", page.path)))
                 .map(target -> DynamicTest.dynamicTest(target.name(), () -> {
-                    boolean open = target.path().startsWith("/health");
+                    boolean open =
+                            target.path().startsWith("/health") || target.name().equals("ListLoginIssuers");
                     for (var stranger : strangers.entrySet()) {
                         assertEquals(open ? "admitted" : "401", target.outcome(stranger.getValue()), stranger.getKey());
                     }

@@ -8,7 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -16,6 +19,7 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.state.Usage;
 import io.quorate.node.door.quota.Quotas;
@@ -93,6 +97,23 @@ class PortLimitsTest {
         assertTrue(String.valueOf(refused.getDescription()).contains("limit of 2 open calls"), refused.toString());
         channels.get(0).shutdownNow();
         Await.until("a free place", () -> ask(channels.get(1)).isOk());
+    }
+
+    @Test
+    @DisplayName("keeps fewer calls with long headers open, and takes others meanwhile")
+    void longHeaders() {
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("padding", Metadata.ASCII_STRING_MARSHALLER), "x".repeat(5_000));
+        ClientInterceptor padding = MetadataUtils.newAttachHeadersInterceptor(headers);
+        watch(ClientInterceptors.intercept(connect(), padding));
+        Channel second = ClientInterceptors.intercept(connect(), padding);
+
+        String refusal = String.valueOf(ask(second).getDescription());
+
+        assertTrue(refusal.contains("limit of 1 open calls with more than 4 KiB of headers"), refusal);
+        assertEquals(Status.OK, ask(channels.get(1)));
+        channels.get(0).shutdownNow();
+        Await.until("a free place", () -> ask(second).isOk());
     }
 
     @Test
