@@ -282,20 +282,68 @@ class NamespaceLimitsTest {
         cluster.metadataLeader().crash();
         for (int step = 0; step < 100; step++) {
             cluster.run(50);
-            cluster.running()
-                    .forEach(node -> assertTrue(node.runtime()
-                            .security()
-                            .state()
-                            .namespaces()
-                            .of("shop.")
-                            .orElseThrow()
-                            .full()));
+            cluster.running().forEach(node -> assertTrue(isFull(node)));
         }
         cluster.all().stream().filter(node -> !node.isUp()).forEach(VirtualNode::start);
         cluster.trim(orders, accepted).value();
 
         cluster.poll("room", () -> cluster.append(orders, VirtualCluster.plain("more")).refusal == null);
         assertEquals("", warnings());
+    }
+
+    @Test
+    @DisplayName(
+            "that is full stays so while a new leader of the registry cannot measure it, unless its limit is raised")
+    void unmeasured() {
+        start(1, Capacity.LARGE);
+        cluster.create("shop.orders", 3, 1, 0).value();
+        cluster.awaitLastingLeaders();
+        VirtualNode silent = cluster.metadataLeader();
+        change(new AccessChange.CreateNamespace(shop(Map.of(Limit.STORED_BYTES, 30L << 10))));
+        fill(IntStream.range(0, 3)
+                .mapToObj(number -> new TopicPartition("shop.orders", number))
+                .filter(partition -> cluster.leader(partition).equals(silent))
+                .findFirst()
+                .orElseThrow());
+
+        silent.crash();
+        cluster.run(45_000);
+        assertTrue(isFull(cluster.metadataLeader()));
+
+        change(new AccessChange.AlterNamespace(shop(Map.of(Limit.STORED_BYTES, 1L << 30))));
+        assertFalse(isFull(cluster.metadataLeader()));
+    }
+
+    private static boolean isFull(VirtualNode node) {
+        return node.runtime()
+                .security()
+                .state()
+                .namespaces()
+                .of("shop.")
+                .orElseThrow()
+                .full();
+    }
+
+    @Test
+    @DisplayName("is named among the largest holders while a disk runs low")
+    void lowDisk() {
+        start(1, Capacity.LARGE);
+        change(new AccessChange.CreateNamespace(shop(Map.of())));
+        TopicPartition orders = cluster.topic("shop.orders");
+        IntStream.range(0, 100)
+                .forEach(number -> assertNull(cluster.append(orders, VirtualCluster.plain(KIB)).refusal));
+        assertEquals("", warnings());
+
+        cluster.node(2).disk().leaveFree(VirtualCluster.DISK.lowFreeBytes() / 2);
+        cluster.poll("the warning", () -> !warnings().isEmpty());
+        String warning = warnings();
+        assertTrue(
+                warning.matches(
+                        "a disk runs low: namespace \"shop.\" stores 3..KiB and has no limit, the rest .*--max-stored-bytes.*"),
+                warning);
+
+        cluster.node(2).disk().leaveFree(VirtualCluster.DISK.lowFreeBytes() * 10);
+        cluster.poll("the end of the warning", () -> warnings().isEmpty());
     }
 
     @Test

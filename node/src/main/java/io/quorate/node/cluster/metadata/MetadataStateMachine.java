@@ -383,7 +383,10 @@ public final class MetadataStateMachine implements StateMachine {
     private Outcome restoreTopic(Change.RestoreTopic change) {
         StoredRestore restore = change.restore();
         Outcome outcome = change.creation()
-                .map(creation -> create(creation, change.earlierPartitionCounts()))
+                .map(creation -> shares().whyFull(creation.topic())
+                        .filter(full -> !topics.containsKey(creation.topic()))
+                        .<Outcome>map(Outcome.Refused::new)
+                        .orElseGet(() -> create(creation, change.earlierPartitionCounts())))
                 .orElseGet(() -> restores.unfinished(restore.getTopic())
                         .filter(known -> known.getGroupId() == restore.getGroupId() && Restores.isRunning(known))
                         .flatMap(known -> topic(known.getTopic()))

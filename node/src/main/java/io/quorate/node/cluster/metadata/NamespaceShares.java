@@ -5,10 +5,12 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.namespace.Holdings;
 import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.namespace.NamespaceTable;
 import io.quorate.node.cluster.namespace.PrefixCounts;
 import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.text.ByteSize;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -152,7 +154,9 @@ public record NamespaceShares(MetadataStateMachine registry) {
         }
         Growth growth = new Growth(this, namespaces.prefixOf(topic), before, after);
         int active = activeNodes();
+        boolean copiesRecords = before.partitions() > 0 && after.replicationFactor() > before.replicationFactor();
         return growth.whyOverLimit()
+                .or(() -> copiesRecords ? whyFull(topic) : Optional.empty())
                 .or(() -> growth.whyUnfair(
                         "topics", Size::topics, () -> registry.topics().size(), MetadataLimits.MAX_TOPICS))
                 .or(() -> growth.whyUnfair(
@@ -170,6 +174,18 @@ public record NamespaceShares(MetadataStateMachine registry) {
                         Size::longChars,
                         () -> sum(registry.topics().values().stream(), Size::longChars),
                         MetadataLimits.MAX_LONG_SETTING_CHARS));
+    }
+
+    /** Refuses a change that adds bytes without an append. */
+    Optional<Refusal> whyFull(String topic) {
+        return registry.access().namespaces().of(topic).filter(Namespace::full).map(row -> Refusal.of(
+                        Refusal.Reason.LIMIT_REACHED,
+                        "namespace \"" + row.prefix() + "\" is at its limit of stored bytes, "
+                                + ByteSize.formatWithUnit(row.limit(Limit.STORED_BYTES))
+                                + ", and this change would add more; trim or delete its topics, or ask an administrator of the cluster for "
+                                + Limit.STORED_BYTES.cure(row.prefix()))
+                .with("namespace", row.prefix())
+                .with("limit", Limit.STORED_BYTES.field()));
     }
 
     /** The change of one topic of the namespace with this prefix. */

@@ -34,7 +34,7 @@ final class UsageLedger {
     private static final List<Limit> MEASURED =
             List.of(Limit.STORED_BYTES, Limit.GROUPS, Limit.OFFSETS, Limit.TRANSACTIONAL_IDS);
 
-    /** A new leader waits this long for the partitions that have not reported. It then counts them as empty. */
+    /** A new leader waits this long for the partitions that have not reported. It then shows totals without them. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Clock clock;
@@ -49,6 +49,14 @@ final class UsageLedger {
 
     /** The prefixes whose change is on its way into the registry. */
     private final Set<String> changing = new TreeSet<>();
+
+    /** The prefixes with a partition that has not reported in this term. */
+    private final Set<String> unmeasured = new TreeSet<>();
+
+    /** The namespaces at the start of the term, by prefix. */
+    private final Map<String, Namespace> inherited = new LinkedHashMap<>();
+
+    private boolean lacksCoordinator;
 
     /** The term in which the figures were gathered; 0 if there are none. */
     private long term;
@@ -82,6 +90,8 @@ final class UsageLedger {
             coordinators.clear();
             totals.clear();
             watch.clear();
+            inherited.clear();
+            metadata.registry().access().namespaces().all().forEach(row -> inherited.put(row.prefix(), row));
         }
         return led != 0;
     }
@@ -144,8 +154,16 @@ final class UsageLedger {
         MetadataStateMachine registry = metadata.registry();
         logBytes.keySet().removeIf(groupId -> registry.partition(groupId).isEmpty());
         totals.remove(Limit.STORED_BYTES);
-        registry.topics().values().forEach(topic -> total(Limit.STORED_BYTES)
-                .add(registry.access().namespaces().prefixOf(topic.name()), bytesOf(topic)));
+        unmeasured.clear();
+        lacksCoordinator = false;
+        for (TopicState topic : registry.topics().values()) {
+            String prefix = registry.access().namespaces().prefixOf(topic.name());
+            total(Limit.STORED_BYTES).add(prefix, bytesOf(topic));
+            if (!topic.partitions().stream().allMatch(partition -> hasReported(partition.groupId()))) {
+                unmeasured.add(prefix);
+                lacksCoordinator |= topic.isInternal();
+            }
+        }
         isComplete |= logBytes.size() >= registry.partitions() || clock.nanoTime() - sinceNanos >= PATIENCE_NANOS;
         if (isComplete) {
             watch.look(registry, this::amountsOf, this::bytesOf);
@@ -161,10 +179,23 @@ final class UsageLedger {
                 .sum();
     }
 
+    private boolean hasReported(long groupId) {
+        return logBytes.containsKey(groupId) || coordinators.containsKey(groupId);
+    }
+
+    /** A silent partition may hold what has filled the namespace. An administrator overrules that with a higher limit. */
+    private boolean canShowRoom(Namespace row, Limit limit) {
+        boolean lacksPart = limit == Limit.STORED_BYTES ? unmeasured.contains(row.prefix()) : lacksCoordinator;
+        return isComplete
+                && (!lacksPart
+                        || row.limit(limit)
+                                > inherited.getOrDefault(row.prefix(), row).limit(limit));
+    }
+
     private void decide(Namespace row) {
         Set<Limit> reached = new TreeSet<>();
         for (Limit limit : MEASURED) {
-            boolean stays = !isComplete && row.reached().contains(limit);
+            boolean stays = !canShowRoom(row, limit) && row.reached().contains(limit);
             if (row.limit(limit) > 0 && (stays || total(limit).of(row.prefix()) >= row.limit(limit))) {
                 reached.add(limit);
             }

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.namespace.Holdings;
@@ -25,7 +26,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -113,6 +116,30 @@ class NamespaceLimitsTest {
         refused("6 replicas", alter("shop.orders", 1, 0));
         apply(new AccessChange.DeleteNamespace("shop."));
         accepted(alter("shop.orders", 1, 0));
+    }
+
+    @Test
+    @DisplayName("neither adds replicas to a topic nor restores one while the namespace is at its limit of bytes")
+    void full() {
+        namespace("shop.", Map.of(Limit.STORED_BYTES, 1L));
+        create("shop.orders", 1, 1);
+        Change restore = new Change.RestoreTopic(
+                StoredRestore.newBuilder()
+                        .setTopic("shop.copy")
+                        .setSource("shop.orders")
+                        .build(),
+                Optional.of(new Change.CreateTopic("shop.copy", 1, TopicSettings.DEFAULT, placed(1, 1))),
+                List.of());
+
+        apply(new AccessChange.SetFull("shop.", Set.of(Limit.STORED_BYTES)));
+
+        refused("is at its limit of stored bytes", alter("shop.orders", 0, 3));
+        refused("--max-stored-bytes", apply(restore));
+        accepted(alter("shop.orders", 1, 1));
+        accepted(create("shop.empty", 1, 3));
+        apply(new AccessChange.SetFull("shop.", Set.of()));
+        accepted(alter("shop.orders", 0, 3));
+        accepted(apply(restore));
     }
 
     @Test
