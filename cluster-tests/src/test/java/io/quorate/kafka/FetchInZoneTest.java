@@ -9,24 +9,38 @@ import static io.quorate.kafka.RawFetch.error;
 import static io.quorate.kafka.RawFetch.fetch;
 import static io.quorate.kafka.RawFetch.offsets;
 import static io.quorate.kafka.RawFetch.only;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.grpc.DirectChannels;
+import io.quorate.client.security.NamespaceChange;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
+import io.quorate.v1.Consistency;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.ReadRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -44,7 +58,7 @@ class FetchInZoneTest {
 
     @BeforeAll
     static void start() {
-        cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withZones("zone-1", "zone-2", "zone-3"));
+        cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withHttp().withZones("zone-1", "zone-2", "zone-3"));
     }
 
     @AfterEach
@@ -138,6 +152,68 @@ class FetchInZoneTest {
             assertEquals(Errors.NOT_LEADER_OR_FOLLOWER, error(fetchFrom(client, zoneOf(follower), "near", 9)));
 
             assertEquals(List.of(0L), offsets(fetchFrom(client, zoneOf(follower), "near", 0)));
+        }
+    }
+
+    @Test
+    @DisplayName("is charged to its namespace once for each read, as a writer is for each append, on both protocols")
+    void charged() {
+        cluster.client().namespaces().create("shop.", NamespaceChange.NONE);
+        TestNode follower = followerOfNew("shop.orders");
+        TestNode leader = cluster.leader("shop.orders", 0);
+        int size = ONE.get(0).length;
+        assertEquals(List.of(size, 0), charges());
+
+        try (RawClient near = new RawClient(follower.kafkaAddress());
+                RawClient far = new RawClient(leader.kafkaAddress());
+                DirectChannels channels = new DirectChannels(cluster.clientConfig())) {
+            assertEquals(List.of(0L), offsets(fetchFrom(near, zoneOf(follower), "shop.orders", 0)));
+            assertEquals(List.of(size, size), charges());
+            assertEquals(List.of(0L), offsets(fetchFrom(far, "", "shop.orders", 0)));
+            assertEquals(List.of(size, 2 * size), charges());
+
+            for (TestNode node : List.of(leader, follower)) {
+                LogServiceGrpc.newBlockingStub(channels.to(node.address()))
+                        .read(ReadRequest.newBuilder()
+                                .setTopic("shop.orders")
+                                .setEarliest(true)
+                                .setConsistency(Consistency.CONSISTENCY_LOCAL)
+                                .build())
+                        .forEachRemaining(response -> {});
+            }
+            assertEquals(List.of(size, 4 * size), charges());
+
+            MemoryRecords batch = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(1, new byte[30]));
+            assertEquals(1, Produces.produce(far, "shop.orders", batch).baseOffset());
+            // Both connections read ahead, which counts at once. Their next fetches must not count it again.
+            assertEquals(List.of(1L), offsets(fetchFrom(far, "", "shop.orders", 1)));
+            Await.until(
+                    "the follower serves it", LIMIT, () -> offsets(fetchFrom(near, zoneOf(follower), "shop.orders", 1))
+                            .equals(List.of(1L)));
+            assertEquals(List.of(size + batch.sizeInBytes(), 4 * size + 2 * batch.sizeInBytes()), charges());
+        }
+    }
+
+    /** The bytes that the namespace has appended and read, summed over all nodes. */
+    private static List<Integer> charges() {
+        List<String> lines = IntStream.rangeClosed(1, 3)
+                .mapToObj(id -> metricsOf(cluster.node(id)))
+                .flatMap(String::lines)
+                .toList();
+        return Stream.of("append", "read")
+                .map(kind -> "quorate_namespace_" + kind + "_bytes_total{prefix=\"shop.\"} ")
+                .map(series -> lines.stream()
+                        .filter(line -> line.startsWith(series))
+                        .mapToInt(line -> (int) Double.parseDouble(line.substring(series.length())))
+                        .sum())
+                .toList();
+    }
+
+    private static String metricsOf(TestNode node) {
+        try (InputStream page = node.httpUri().resolve("/metrics").toURL().openStream()) {
+            return new String(page.readAllBytes(), UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
