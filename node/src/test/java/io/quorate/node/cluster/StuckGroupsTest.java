@@ -277,6 +277,20 @@ class StuckGroupsTest {
     }
 
     @Test
+    @DisplayName("says that it does not know while the survey gets no answer for a partition of the group")
+    void failedSurvey() {
+        cluster.create("single", 3, 1, 0).value();
+        Worker worker = join("single");
+        billing.work(NOTICED_MILLIS, worker);
+        assertEquals(List.of(), causes());
+
+        cluster.node(billing.location().nodeId() == 2 ? 3 : 2).kill();
+        billing.work(15_000, worker);
+
+        assertEquals(List.of("groups-unwatched"), causes());
+    }
+
+    @Test
     @DisplayName("warns while coordinators do not answer")
     void silentCoordinators() {
         billing.commit(orders, 0).value();

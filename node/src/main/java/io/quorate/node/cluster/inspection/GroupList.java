@@ -241,7 +241,7 @@ final class GroupList {
                     Cause.GROUPS_UNWATCHED,
                     Severity.INFO,
                     "it is not known yet whether " + (unwatched == 1 ? "1 group is" : unwatched + " groups are")
-                            + " stuck: the coordinator has not watched for long enough, or runs an older release",
+                            + " stuck: the coordinator has not watched for long enough, has missed a partition, or runs an older release",
                     List.of(),
                     "");
         }

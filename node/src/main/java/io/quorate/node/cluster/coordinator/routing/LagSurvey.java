@@ -83,7 +83,7 @@ final class LagSurvey {
                 () -> findMarks(topics, found -> {
                     Map<String, OptionalLong> kept = new TreeMap<>();
                     ProgressWatch watch = watches.computeIfAbsent(coordinator, first -> new ProgressWatch(catalog));
-                    watch.begin(loop.clock().nanoTime(), found);
+                    watch.begin(loop.clock().nanoTime(), topics, found);
                     long now = time.getAsLong();
                     coordinator.walk(
                             group -> gauges.add(new GroupGauge(
