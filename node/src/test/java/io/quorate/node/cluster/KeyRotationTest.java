@@ -3,6 +3,7 @@ package io.quorate.node.cluster;
 
 import static io.quorate.node.cluster.SecuredCluster.security;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.internal.v1.IssuerCommand;
@@ -29,6 +30,7 @@ class KeyRotationTest {
     private final List<Runnable> heldAnswers = new ArrayList<>();
     private UnaryOperator<String> pages = body -> body;
     private boolean holds;
+    private boolean wereCurrent;
 
     @BeforeEach
     void addIssuer() {
@@ -60,7 +62,8 @@ class KeyRotationTest {
     }
 
     @Test
-    @DisplayName("are fetched when a follower meets an unknown one, but at most every ten seconds")
+    @DisplayName(
+            "are fetched when a follower meets an unknown one, but at most every ten seconds, and it learns if they were not")
     void unknownKey() {
         issuer.rotate();
         assertEquals(List.of("key-0", "key-1"), keysAfterAsking());
@@ -68,8 +71,15 @@ class KeyRotationTest {
         issuer.rotate();
         issuer.withdrawOldKeys();
         assertEquals(List.of("key-0", "key-1"), keysAfterAsking());
+        assertFalse(wereCurrent);
         cluster.run(10_000);
         assertEquals(List.of("key-2"), keysAfterAsking());
+        assertTrue(wereCurrent);
+
+        cluster.run(10_000);
+        holds = true;
+        assertEquals(List.of("key-2"), keysAfterAsking());
+        assertFalse(wereCurrent);
     }
 
     @Test
@@ -137,7 +147,10 @@ class KeyRotationTest {
     private List<String> keysAfterAsking() {
         VirtualNode follower = SecuredCluster.follower(cluster);
         List<List<String>> seen = new ArrayList<>();
-        security(follower).whenKeysAreCurrent(TestIssuer.NAME, () -> seen.add(keysAt(follower)));
+        security(follower).whenKeysAreCurrent(TestIssuer.NAME, fetched -> {
+            wereCurrent = fetched;
+            seen.add(keysAt(follower));
+        });
         cluster.await("the answer", () -> !seen.isEmpty());
         return seen.get(0);
     }

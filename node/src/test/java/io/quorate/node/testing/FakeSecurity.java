@@ -31,6 +31,7 @@ public final class FakeSecurity implements Security {
 
     public final List<AuditEvent> audited = new ArrayList<>();
     public final List<String> askedForKeys = new ArrayList<>();
+    public boolean fetchesKeys = true;
     public int featureLevel = Feature.HIGHEST_LEVEL;
     public long nowMillis = 1_000_000;
     public Optional<Refusal> unknown = Optional.empty();
@@ -110,9 +111,9 @@ public final class FakeSecurity implements Security {
     }
 
     @Override
-    public void whenKeysAreCurrent(String issuer, Runnable then) {
+    public void whenKeysAreCurrent(String issuer, Consumer<Boolean> then) {
         askedForKeys.add(issuer);
-        whenCurrent(then);
+        whenCurrent(() -> then.accept(fetchesKeys));
     }
 
     @Override

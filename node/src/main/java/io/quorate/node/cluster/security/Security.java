@@ -32,8 +32,12 @@ public interface Security {
     /** Waits briefly until the state has every acknowledged change. Without a metadata leader it goes on at once. */
     void whenCurrent(Runnable then);
 
-    /** Like {@link #whenCurrent}, after the metadata leader has fetched the keys of an issuer. It may refuse to fetch them again. */
-    void whenKeysAreCurrent(String issuer, Runnable then);
+    /**
+     * Like {@link #whenCurrent}, after the metadata leader has fetched the keys of an issuer.
+     *
+     * @param then gets false if the leader has put the fetch off, or has not finished it in time
+     */
+    void whenKeysAreCurrent(String issuer, Consumer<Boolean> then);
 
     /** Makes a change if this node is the metadata leader, and answers with the number of things that it changed. */
     void change(AccessChange change, Consumer<Result<Integer>> answer);

@@ -7,6 +7,7 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.issuer.Issuer;
 import io.quorate.node.seam.EventLoop;
@@ -29,6 +30,15 @@ final class IssuerLogins {
 
     private static final int CACHE_BYTES = 8 << 20;
     private static final int MAX_LINES_PER_MINUTE = 20;
+
+    private static final Stranger KEY_NOT_FETCHED = new Stranger(
+            Refusal.of(
+                            Refusal.Reason.OVERLOADED,
+                            "the cluster does not know the token's key, and could not ask the issuer just now; send again,"
+                                    + " or get a new token if the key is withdrawn")
+                    .retryAfter(1_000),
+            "",
+            "the token's key is unknown, and the issuer's keys are not fetched yet");
 
     private record Attempt(Credentials.Bearer bearer, HashCode hash, Origin origin) {}
 
@@ -118,16 +128,23 @@ final class IssuerLogins {
     }
 
     private void reconsider(Attempt attempt, List<Issuer> before, Jwt.Verdict first) {
-        Runnable again = () -> {
+        Consumer<Boolean> again = keysAreCurrent -> {
+            Consumer<Jwt.Verdict> end = last -> {
+                // A token that this node has proven before has no new key, but a withdrawn one.
+                boolean mayBeNew =
+                        last.namesUnknownKey() && !keysAreCurrent && proven.getIfPresent(attempt.hash()) == null;
+                doubted.answer(attempt.hash(), mayBeNew ? KEY_NOT_FETCHED : last.identity());
+            };
             if (issuers().equals(before)) {
-                doubted.answer(attempt.hash(), first.identity());
+                end.accept(first);
             } else {
-                verify(attempt, issuers(), second -> doubted.answer(attempt.hash(), second.identity()));
+                verify(attempt, issuers(), end);
             }
         };
         first.lacksKey()
                 .ifPresentOrElse(
-                        issuer -> security.whenKeysAreCurrent(issuer, again), () -> security.whenCurrent(again));
+                        issuer -> security.whenKeysAreCurrent(issuer, again),
+                        () -> security.whenCurrent(() -> again.accept(false)));
     }
 
     private void answer(Identity verified, Attempt attempt, Consumer<Identity> then) {

@@ -34,8 +34,9 @@ final class Jwt {
     /**
      * @param identity a login has all roles of the token. It may have expired, and may have no row
      * @param lacksKey the issuer that may have a newer key for this token
+     * @param namesUnknownKey whether the issuer has no key with the token's key id
      */
-    record Verdict(Identity identity, Optional<String> lacksKey) {}
+    record Verdict(Identity identity, Optional<String> lacksKey, boolean namesUnknownKey) {}
 
     private final SignedJWT token;
     private final JWTClaimsSet claims;
@@ -88,7 +89,7 @@ final class Jwt {
                         + issuer.name() + "'"
                 : "the token's signature fits no " + algorithm + " key of issuer \"" + issuer.name() + "\"";
         // Some issuers keep the id when they replace a key.
-        return new Verdict(Stranger.explained("", why), Optional.of(issuer.name()));
+        return new Verdict(Stranger.explained("", why), Optional.of(issuer.name()), named.isEmpty());
     }
 
     private boolean isSignedBy(JWK key) throws JOSEException {
@@ -118,7 +119,8 @@ final class Jwt {
                         key.thumbprint(),
                         millis(claims.getExpirationTime()),
                         roles),
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 
     private Optional<String> flaw(long nowMillis) {
@@ -153,7 +155,7 @@ final class Jwt {
     }
 
     private static Verdict refused(String user, String why) {
-        return new Verdict(Stranger.explained(user, why), Optional.empty());
+        return new Verdict(Stranger.explained(user, why), Optional.empty(), false);
     }
 
     /** The text may come from a stranger, and goes into the log. */

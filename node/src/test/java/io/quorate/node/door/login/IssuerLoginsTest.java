@@ -178,6 +178,25 @@ class IssuerLoginsTest {
     }
 
     @Test
+    @DisplayName(
+            "is to be sent again if its key is unknown and the fetch is put off, unless the key is known to be withdrawn")
+    void fetchPutOff() {
+        String old = issuer.sign(claims);
+        login(old);
+        issuer.rotate();
+        String fresh = issuer.sign(claims);
+        security.fetchesKeys = false;
+
+        Refusal refusal = assertInstanceOf(Stranger.class, identify(fresh)).refusal();
+        assertEquals(Refusal.Reason.OVERLOADED, refusal.reason());
+        assertTrue(refusal.retryAfterMillis() > 0);
+
+        security.apply(keys(TestIssuer.key(1)));
+        login(fresh);
+        refuses(old, "has no key \"key-0\"");
+    }
+
+    @Test
     @DisplayName("ends when a setting changes by which it was judged, or when its issuer is removed")
     void settingsChange() {
         String token = issuer.sign(claims);

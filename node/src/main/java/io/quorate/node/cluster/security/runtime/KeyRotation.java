@@ -4,6 +4,7 @@ package io.quorate.node.cluster.security.runtime;
 import io.quorate.internal.v1.FetchKeys;
 import io.quorate.internal.v1.IssuerCommand;
 import io.quorate.internal.v1.StoredIssuer;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.ask.Questions;
@@ -37,6 +38,8 @@ final class KeyRotation {
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long WAIT_MILLIS = 4_000;
+
+    private static final Refusal PUT_OFF = Refusal.of(Refusal.Reason.OVERLOADED, "the keys are fetched again later");
 
     /** The fetches of one issuer. */
     private static final class Schedule {
@@ -73,16 +76,19 @@ final class KeyRotation {
         this.calls = calls;
         this.audit = audit;
         QUESTION.register(
-                questions, (asked, answer) -> onAsked(asked.getIssuer(), () -> answer.accept(new Result.Ok<>(asked))));
+                questions,
+                (asked, answer) -> onAsked(
+                        asked.getIssuer(),
+                        fetched -> answer.accept(fetched ? new Result.Ok<>(asked) : new Result.Refused<>(PUT_OFF))));
     }
 
-    /** Goes on when the leader has stored the keys that it may fetch now, or after a few seconds. */
-    void ask(String issuer, Runnable then) {
+    /** Goes on when the leader has stored the keys that it may fetch now, or after a few seconds. Tells whether they are newer than the question. */
+    void ask(String issuer, Consumer<Boolean> then) {
         questions.askLeader(
                 GroupName.METADATA,
                 QUESTION.question(FetchKeys.newBuilder().setIssuer(issuer).build()),
                 WAIT_MILLIS,
-                any -> then.run());
+                result -> then.accept(result instanceof Result.Ok));
     }
 
     /** Call it regularly. */
@@ -113,17 +119,20 @@ final class KeyRotation {
         return schedule;
     }
 
-    private void onAsked(String name, Runnable then) {
+    private void onAsked(String name, Consumer<Boolean> then) {
         Optional<StoredIssuer> row = toFetch(name);
         Schedule schedule = row.map(this::fetchIfDue).orElse(null);
-        if (schedule != null && !schedule.fetching && now() - schedule.askedNanos >= PAUSE_NANOS) {
+        if (schedule == null) {
+            // On the leader, the keys are fixed or the issuer is gone.
+            then.accept(metadata.replica().isReadyLeader());
+        } else if (schedule.fetching) {
+            schedule.waiting.add(() -> then.accept(false));
+        } else if (now() - schedule.askedNanos >= PAUSE_NANOS) {
             schedule.askedNanos = now();
+            schedule.waiting.add(() -> then.accept(true));
             fetch(row.orElseThrow(), schedule);
-        }
-        if (schedule != null && schedule.fetching) {
-            schedule.waiting.add(then);
         } else {
-            then.run();
+            then.accept(false);
         }
     }
 

@@ -123,12 +123,12 @@ public final class LocalSecurity implements Security {
     }
 
     @Override
-    public void whenKeysAreCurrent(String issuer, Runnable then) {
+    public void whenKeysAreCurrent(String issuer, Consumer<Boolean> then) {
         SecurityDuties admitted = duties;
         if (admitted == null || loop.halted()) {
-            then.run();
+            then.accept(false);
         } else {
-            loop.run(() -> admitted.keys.ask(issuer, () -> whenCurrent(then)));
+            loop.run(() -> admitted.keys.ask(issuer, fetched -> whenCurrent(() -> then.accept(fetched))));
         }
     }
 

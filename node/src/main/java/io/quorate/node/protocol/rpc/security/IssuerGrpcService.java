@@ -153,7 +153,7 @@ public final class IssuerGrpcService extends IssuerServiceGrpc.IssuerServiceImpl
                         result -> result.ifOkOrElse(
                                 changed -> node.whenKeysAreCurrent(
                                         name,
-                                        () -> Answers.send(
+                                        fetched -> Answers.send(
                                                 client,
                                                 node.state()
                                                         .issuers()
