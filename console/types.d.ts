@@ -22,7 +22,7 @@ type Undescribed = {
   'POST /v1/login': {request: {}; answer: {user: string; cookie: boolean; message?: string}};
   'POST /v1/login/code': {request: {issuer: string; code: string; verifier: string; redirectUri: string}; answer: {validForSeconds: number; renewable: boolean}};
   'POST /v1/login/renewal': {request: {}; answer: {validForSeconds: number; renewable: boolean}};
-  'DELETE /v1/login': {request: {}; answer: {revoked: boolean}};
+  'DELETE /v1/login': {request: {}; answer: {revoked: boolean; message?: string}};
   'GET /v1/dev': {request: {}; answer: DevState};
   'POST /v1/dev/heal': {request: {}; answer: DevState};
   'POST /v1/dev/kill-leader': {request: {topic?: string; partition?: number}; answer: DevState};

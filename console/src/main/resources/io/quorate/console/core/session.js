@@ -96,8 +96,8 @@ export const basic = (user, password) =>
 export async function logOut() {
   session.askAgain = true;
   try {
-    await endingSignOn(() => call('DELETE /v1/login', {}));
-    end('');
+    const {message} = await endingSignOn(() => call('DELETE /v1/login', {}));
+    end(message ? `You are logged out here, but your issuer was not told: ${message}.` : '');
   } catch (failure) {
     const error = Refusal.of(failure);
     if (error.status === 0) {

@@ -16,6 +16,9 @@ public interface IssuerCalls {
 
     int MAX_BODY_BYTES = 256 << 10;
 
+    /** So many posts may be open at once, and as many other calls. */
+    int MAX_CALLS = 32;
+
     /** Reaches nothing. */
     IssuerCalls NONE = (url, form, answer) -> answer.accept(failed("this node calls no issuer"));
 

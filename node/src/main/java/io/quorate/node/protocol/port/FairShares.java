@@ -16,12 +16,12 @@ import java.util.TreeSet;
  * fleet may stand behind it. When none is free, the address with the most places gives one up. So a single address
  * cannot keep others out. Not thread-safe.
  */
-final class FairShares<T> {
+public final class FairShares<T> {
     /** One machine usually owns a whole /64 of IPv6. */
     private static final int NETWORK_BYTES = 8;
 
     /** Which place of the largest share is given up. */
-    enum Victim {
+    public enum Victim {
         OLDEST,
         NEWEST
     }
@@ -34,13 +34,13 @@ final class FairShares<T> {
     private int limit;
     private long arrivals;
 
-    FairShares(int limit, Victim victim) {
+    public FairShares(int limit, Victim victim) {
         this.limit = limit;
         this.victim = victim;
     }
 
     /** Gives the newcomer a place. Returns the holder that has lost its place for that; it may be the newcomer. */
-    Optional<T> add(SocketAddress from, T newcomer) {
+    public Optional<T> add(SocketAddress from, T newcomer) {
         Share share = byAddress.computeIfAbsent(networkOf(from), Share::new);
         if (!share.holders.isEmpty()) {
             bySize.remove(share);
@@ -64,7 +64,7 @@ final class FairShares<T> {
     }
 
     /** Does nothing if the holder has no place. */
-    void remove(T holder) {
+    public void remove(T holder) {
         Place place = places.remove(holder);
         if (place == null) {
             return;

@@ -43,7 +43,6 @@ import javax.net.ssl.TrustManager;
 public final class HttpsIssuerCalls implements IssuerCalls {
 
     private static final int TIMEOUT_SECONDS = 5;
-    private static final int MAX_CALLS = 32;
     private static final int MAX_TOKEN_BYTES = 16 << 10;
 
     /** @param authorities empty for those of the JDK */

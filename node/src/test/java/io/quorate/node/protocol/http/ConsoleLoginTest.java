@@ -231,6 +231,15 @@ class ConsoleLoginTest {
     }
 
     @Test
+    @DisplayName("ends at the logout although the issuer cannot revoke, and says so")
+    void notRevoked() throws Exception {
+        HttpResponse<String> logout = logOut("__Host-quorate=a.b.c; __Host-quorate-renewal=corp.token");
+
+        assertEquals(List.of("__Host-quorate=", "__Host-quorate-renewal="), cookiesOf(logout));
+        assertTrue(logout.body().startsWith("{\"revoked\":false,\"message\":\"the issuer "), logout.body());
+    }
+
+    @Test
     @DisplayName("keeps no token that is too long to log in, because each later request would fail")
     void longToken() throws Exception {
         badIssuer(200, "{'access_token': '" + "a".repeat(12_289) + "'}", 401, "12289 bytes, the limit is 12288");

@@ -42,6 +42,7 @@ final class SignOn {
     private static final Pattern BROKEN_ESCAPE = Pattern.compile("%(?!\\p{XDigit}{2})");
 
     private final Backend backend;
+    private final IssuerPosts posts = new IssuerPosts();
 
     SignOn(Backend backend) {
         this.backend = backend;
@@ -138,17 +139,18 @@ final class SignOn {
                                             send(exchange, name, endpoint.apply(issuer.getEndpoints()), form, onAnswer);
                                         },
                                         () -> refuse(exchange, "the issuer " + quoted(name) + " does not offer this")),
-                        exchange::refuse);
+                        problem -> fail(exchange, problem));
     }
 
     private void send(Exchange exchange, String issuer, String url, Map<String, String> form, Consumer<FlatJson> then) {
-        backend.issuers()
-                .send(
-                        url,
-                        form,
-                        result -> exchange.execute(() -> result.ifOkOrElse(
-                                response -> onResponse(exchange, issuer, response, then),
-                                refusal -> exchange.refuse(Problem.unavailable(refusal.message())))));
+        posts.send(
+                backend.issuers(),
+                exchange.request().getConnectionMetaData().getRemoteSocketAddress(),
+                url,
+                form,
+                result -> exchange.execute(() -> result.ifOkOrElse(
+                        response -> onResponse(exchange, issuer, response, then),
+                        refusal -> fail(exchange, Problem.unavailable(refusal.message())))));
     }
 
     private static void onResponse(Exchange exchange, String issuer, Response response, Consumer<FlatJson> then) {
@@ -159,11 +161,20 @@ final class SignOn {
             // The rest of the body is not for a caller without a login.
             refuse(exchange, "the issuer " + issuer + " refuses with " + answer.text("error"));
         } else {
-            exchange.refuse(Problem.unavailable("the issuer " + issuer + " answers with status " + response.status()));
+            fail(exchange, Problem.unavailable("the issuer " + issuer + " answers with status " + response.status()));
         }
     }
 
     private static void refuse(Exchange exchange, String why) {
-        exchange.refuse(Problem.of(Refusal.of(Reason.UNAUTHENTICATED, why)));
+        fail(exchange, Problem.of(Refusal.of(Reason.UNAUTHENTICATED, why)));
+    }
+
+    /** A logout has removed the cookies, so it succeeds whatever the issuer does. */
+    private static void fail(Exchange exchange, Problem problem) {
+        if (exchange.request().getMethod().equals("DELETE")) {
+            exchange.reply(new JsonOutput().tree(object("revoked", false, "message", problem.message())));
+        } else {
+            exchange.refuse(problem);
+        }
     }
 }
