@@ -269,6 +269,7 @@ class SecurityVerbsTest {
         says(5, "would have 2 users, the limit is 1", "user add shop.api");
         says(5, "neither begins the other", "namespace create shop.eu.");
         says(0, "\"limits\":{\"replicas\":1},", "namespace alter shop. --max-replicas 1 --max-users 0 -o json");
+        says(0, "needs at least 3 replicas, and the limit is 1", "namespace describe shop.");
         says(0, "shop.\t2\t4 of 1\t", "namespace list");
         assertEquals("shop.\n", ok("names namespace s"));
         ok("namespace delete shop.");
@@ -427,12 +428,15 @@ class SecurityVerbsTest {
         ok("issuer alter corp --audience quorate");
         says(7, "nor any of its roles [corp:role:ops]", "topic list" + asAda);
 
-        ok("user add corp:role:ops");
+        says(0, "there is no issuer crop", "user add crop:role:ops");
+        ok("user remove crop:role:ops --yes");
+        assertEquals("", run("user add corp:role:ops").err());
         ok("acl add corp:role:ops --allow write --topic orders");
         says(2, "a role can only allow", "acl add corp:role:ops --deny read --topic orders");
         ok("append orders" + asAda);
         says(0, "logged in as corp:user:ada", "security status" + asAda);
-        says(7, "PERMISSION_DENIED", "token create" + asAda);
+        says(7, "may not create a token after a login by an issuer", "token create" + asAda);
+        says(7, "may not describe this namespace", "namespace describe bank." + asAda);
 
         issuer.rotate();
         Files.writeString(directory.resolve("ada.jwt"), issuer.token("ada", later, "ops", "x".repeat(2_000)));

@@ -80,7 +80,7 @@ public abstract class ClientVerb extends Verb {
     private Optional<Supplier<String>> savedTokens() {
         try {
             List<SavedLogin> saved = savedLogins();
-            return saved.isEmpty() ? Optional.empty() : Optional.of(saved.get(0).tokens());
+            return saved.isEmpty() ? Optional.empty() : Optional.of(saved.get(0).tokens(terminal()::error));
         } catch (IOException closed) {
             // After su or sudo, HOME may be closed to the command. The cluster says whether it needs a login.
             return Optional.empty();

@@ -49,7 +49,8 @@ public final class LoginVerb extends ClientVerb {
     @Option(
             names = "--issuer-ca-file",
             paramLabel = "FILE",
-            description = "Trust these authorities for the issuer. Default: the public ones.")
+            description =
+                    "Trust these authorities for the issuer. Default: those of the saved login, or the public ones.")
     private @Nullable Path issuerCaFile;
 
     public LoginVerb(CliContext context) {
@@ -69,7 +70,7 @@ public final class LoginVerb extends ClientVerb {
                 .error("the cluster " + offer.getClusterId() + " asks for a token of " + issuer.getUrl()
                         + " for the client " + issuer.getClientId());
         String caFile = issuerCaFile == null
-                ? ""
+                ? SavedLogin.caFileOf(directory, anonymous.clusterAt(addresses), issuer.getUrl())
                 : context.workingDirectory().resolve(issuerCaFile).toString();
         Session session;
         try {

@@ -54,6 +54,14 @@ public final class NamespaceVerb extends Verb {
             try (QuorateClient client = connect()) {
                 NamespaceInfo row = call.apply(client.namespaces());
                 output.print(terminal(), NamespaceOutput.details(row), NamespaceOutput.json(row));
+                long needed = (long) Math.max(1, row.defaults().partitions())
+                        * Math.max(1, row.defaults().replicationFactor());
+                long most = row.limits().getOrDefault(Limit.REPLICAS, Long.MAX_VALUE);
+                if (needed > most) {
+                    terminal()
+                            .error("note: a topic with these defaults needs at least " + needed
+                                    + " replicas, and the limit is " + most);
+                }
             }
             return ExitCode.OK;
         }

@@ -7,6 +7,8 @@ import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.Verb;
 import io.quorate.cli.output.Json;
 import io.quorate.client.Credentials;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.security.NewUser;
 import io.quorate.client.security.SecurityAdmin;
 import io.quorate.client.security.SecurityAdmin.UserInfo;
@@ -136,10 +138,27 @@ public final class UserVerb extends Verb {
             boolean without = noPassword || (ForeignName.is(name) && passwordFile == null);
             Optional<String> password = without ? Optional.empty() : Optional.of(newPassword(context, passwordFile));
             NewUser user = new NewUser(name, password, admin, sans);
-            return changeUser(
+            int exitCode = changeUser(
                     "added user " + name,
                     password.filter(generated -> passwordFile == null),
                     security -> auditor ? security.createAuditor(user) : security.createUser(user));
+            if (ForeignName.is(name) && ForeignName.subjectIn(name).isEmpty()) {
+                noteIfUnknown(ForeignName.partyOf(name));
+            }
+            return exitCode;
+        }
+
+        /** The cluster accepts such a user, because its issuer may be added later. */
+        private void noteIfUnknown(String issuer) {
+            try (QuorateClient client = connect()) {
+                if (client.issuers().list().stream()
+                        .noneMatch(known -> known.name().equals(issuer))) {
+                    terminal().error("note: there is no issuer " + issuer + " yet; quorate issuer list shows them");
+                }
+            } catch (QuorateException unanswered) {
+                terminal()
+                        .error("note: the user is added, but it is not known whether the issuer " + issuer + " exists");
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.token;
 
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -26,12 +27,22 @@ final class RenewedToken implements Supplier<String> {
     private final LongSupplier clock;
     private Token token;
     private long nextMs;
+    private Consumer<String> notes = note -> {};
+
+    /** Whether a valid token was handed out since the last note. */
+    private boolean owesNote;
 
     RenewedToken(Token first, Supplier<Token> source, LongSupplier clock) {
         this.source = source;
         this.clock = clock;
         this.token = first;
         this.nextMs = first.renewMs();
+    }
+
+    /** The client of a running command only logs a failure, and the cluster then says no more than "expired". */
+    synchronized RenewedToken explainingTo(Consumer<String> reader) {
+        notes = reader;
+        return this;
     }
 
     @Override
@@ -43,10 +54,15 @@ final class RenewedToken implements Supplier<String> {
             } catch (LoginFailure failure) {
                 nextMs = clock.getAsLong() + RETRY_MILLIS;
                 if (clock.getAsLong() >= token.expiresMs()) {
+                    if (owesNote) {
+                        notes.accept("note: the token has expired, and its renewal fails: " + failure.getMessage());
+                    }
+                    owesNote = false;
                     throw failure;
                 }
             }
         }
+        owesNote |= clock.getAsLong() < token.expiresMs();
         return token.value();
     }
 }

@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -75,6 +76,17 @@ public final class SavedLogin {
         return found;
     }
 
+    /** The authorities that a saved login at this cluster trusts for this issuer; empty for the public ones. */
+    public static String caFileOf(Path directory, Cluster cluster, String issuerUrl) throws IOException {
+        for (SavedLogin login : of(directory, cluster)) {
+            IssuerClient issuer = login.session().issuer();
+            if (issuer.url().equals(issuerUrl)) {
+                return issuer.caFile();
+            }
+        }
+        return "";
+    }
+
     /** Replaces the login that was made with the same addresses and checks. */
     public static void save(Path directory, Cluster cluster, Session session) throws IOException {
         Files.createDirectories(directory);
@@ -84,8 +96,8 @@ public final class SavedLogin {
     }
 
     /** The supplier throws {@link LoginFailure}. */
-    public Supplier<String> tokens() throws IOException {
-        return new RenewedToken(session().access(), this::renew, System::currentTimeMillis);
+    public Supplier<String> tokens(Consumer<String> notes) throws IOException {
+        return new RenewedToken(session().access(), this::renew, System::currentTimeMillis).explainingTo(notes);
     }
 
     private Token renew() {

@@ -9,6 +9,7 @@ import io.quorate.cli.token.RenewedToken.Token;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.function.Supplier;
@@ -23,7 +24,9 @@ class RenewedTokenTest {
     private long nowMs;
     private int attempts;
     private boolean down;
-    private final Supplier<String> tokens = new RenewedToken(Token.NONE, this::next, () -> nowMs);
+    private final List<String> notes = new ArrayList<>();
+    private final Supplier<String> tokens =
+            new RenewedToken(Token.NONE, this::next, () -> nowMs).explainingTo(notes::add);
 
     private Token next() {
         attempts++;
@@ -55,6 +58,21 @@ class RenewedTokenTest {
         assertThrows(LoginFailure.class, () -> at(100_000));
         down = false;
         assertEquals("token-5", at(105_000));
+    }
+
+    @Test
+    @DisplayName("in a running command says once why it could not be renewed")
+    void explained() {
+        at(0);
+        down = true;
+        at(50_000);
+        assertEquals(List.of(), notes);
+
+        assertThrows(LoginFailure.class, () -> at(100_000));
+        at(101_000);
+        assertThrows(LoginFailure.class, () -> at(105_000));
+
+        assertEquals(List.of("note: the token has expired, and its renewal fails: down"), notes);
     }
 
     @Test

@@ -41,8 +41,11 @@ public final class Action {
     final long requestBytes;
     final Supplier<List<String>> arguments;
 
+    /** Says what a refused caller may not do, where the name of the missing right would mislead. */
+    final Function<Caller, Optional<String>> denial;
+
     Action(Kind kind, Function<Caller, List<Right>> rights) {
-        this(kind, rights, Optional.empty(), 0, () -> List.of(""));
+        this(kind, rights, Optional.empty(), 0, () -> List.of(""), caller -> Optional.empty());
     }
 
     private Action(
@@ -50,7 +53,9 @@ public final class Action {
             Function<Caller, List<Right>> rights,
             Optional<Function<Caller, String>> object,
             long requestBytes,
-            Supplier<List<String>> arguments) {
+            Supplier<List<String>> arguments,
+            Function<Caller, Optional<String>> denial) {
+        this.denial = denial;
         this.kind = kind;
         this.rights = rights;
         this.object = object;
@@ -65,7 +70,7 @@ public final class Action {
      * @param printed the arguments without secrets, asked for after the answer; each text gets an audit event
      */
     public Action withRequest(long heapBytes, Supplier<List<String>> printed) {
-        return new Action(kind, rights, object, heapBytes, printed);
+        return new Action(kind, rights, object, heapBytes, printed, denial);
     }
 
     /** Gives the action another name in the audit log, such as that of the HTTP page which it serves. */
@@ -100,10 +105,14 @@ public final class Action {
     }
 
     Action audited(Function<Caller, String> objectOf) {
-        return new Action(kind, rights, Optional.of(objectOf), requestBytes, arguments);
+        return new Action(kind, rights, Optional.of(objectOf), requestBytes, arguments, denial);
+    }
+
+    Action deniedAs(Function<Caller, Optional<String>> text) {
+        return new Action(kind, rights, object, requestBytes, arguments, text);
     }
 
     private Action with(Kind other) {
-        return new Action(other, rights, object, requestBytes, arguments);
+        return new Action(other, rights, object, requestBytes, arguments, denial);
     }
 }

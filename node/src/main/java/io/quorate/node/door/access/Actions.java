@@ -22,6 +22,7 @@ import io.quorate.node.door.quota.Charge;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -312,8 +313,11 @@ public final class Actions {
 
     public static Action describeNamespace(String prefix) {
         return personal(
-                "DescribeNamespace",
-                caller -> caller.oversees() || caller.delegation().prefixes().contains(prefix));
+                        "DescribeNamespace",
+                        caller -> caller.oversees()
+                                || caller.delegation().prefixes().contains(prefix))
+                .deniedAs(caller -> Optional.of("may not describe this namespace; only its administrators, those of the"
+                        + " cluster and auditors may"));
     }
 
     public static Action deleteNamespace(String prefix) {
@@ -347,12 +351,15 @@ public final class Actions {
     /** A stolen token must not outlast its expiry by creating another one. An empty name means the caller. */
     public static Action createToken(String user) {
         return onUser(
-                user,
-                personal(
-                        "CreateToken",
-                        caller -> isSelf(user, caller)
-                                ? !caller.hasShown(Login.Kind.TOKEN) && !caller.hasShown(Login.Kind.ISSUER)
-                                : isOfTeam(user, caller)));
+                        user,
+                        personal(
+                                "CreateToken",
+                                caller -> isSelf(user, caller)
+                                        ? !caller.hasShown(Login.Kind.TOKEN) && !caller.hasShown(Login.Kind.ISSUER)
+                                        : isOfTeam(user, caller)))
+                .deniedAs(caller -> Optional.of("may not create a token after a login by an issuer; a program gets its"
+                                + " tokens from the issuer, or from an administrator for a local user")
+                        .filter(text -> isSelf(user, caller) && caller.hasShown(Login.Kind.ISSUER)));
     }
 
     public static Action revokeToken(String id) {

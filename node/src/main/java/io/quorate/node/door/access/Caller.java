@@ -365,10 +365,24 @@ public final class Caller {
     private <T> void authorise(Action action, Consumer<Result<T>> onRefused, Runnable onAllowed) {
         check(
                 action.kind,
-                () -> objectionToRequest(action.rights.apply(this)),
+                () -> objectionToRequest(action.rights.apply(this)).map(found -> inWordsOf(action, found)),
                 action.requestBytes,
                 onRefused,
                 onAllowed);
+    }
+
+    private Objection inWordsOf(Action action, Objection found) {
+        Refusal plain = found.refusal();
+        return action.denial
+                .apply(this)
+                .filter(text -> plain.reason() == Reason.PERMISSION_DENIED)
+                .map(text -> new Refusal(
+                        plain.reason(),
+                        "user \"" + found.user() + "\" " + text,
+                        plain.metadata(),
+                        plain.retryAfterMillis()))
+                .map(worded -> new Objection(worded, found.user(), found.resource(), found.cause()))
+                .orElse(found);
     }
 
     /** A permit for one of the action's rights needs no second check. */

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.token;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.cli.token.RenewedToken.Token;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@DisplayName("A saved login")
+class SavedLoginTest {
+    @Test
+    @DisplayName("lends its issuer's authorities to the next login, but only for the same cluster and issuer")
+    void caFile(@TempDir Path directory) throws IOException {
+        SavedLogin.Cluster shop = new SavedLogin.Cluster(List.of("shop:1"), "", "");
+        SavedLogin.Cluster bank = new SavedLogin.Cluster(List.of("bank:1"), "", "");
+        IssuerClient issuer = new IssuerClient("https://corp.example", "cli", "corp.pem");
+
+        SavedLogin.save(directory, shop, new Session(issuer, "", "", "", Token.NONE));
+
+        assertEquals("corp.pem", SavedLogin.caFileOf(directory, shop, issuer.url()));
+        assertEquals("", SavedLogin.caFileOf(directory, shop, "https://other.example"));
+        assertEquals("", SavedLogin.caFileOf(directory, bank, issuer.url()));
+    }
+}
