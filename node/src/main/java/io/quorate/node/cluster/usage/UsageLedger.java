@@ -116,24 +116,27 @@ final class UsageLedger {
                                                     .size());
                     touched.add(prefix);
                 }));
-        report.getCoordinatorsMap().forEach((groupId, usage) -> {
-            Optional.ofNullable(coordinators.put(groupId, usage)).ifPresent(former -> count(former, -1));
-            count(usage, 1);
+        report.getCoordinatorsList().forEach(told -> {
+            Optional.ofNullable(coordinators.put(told.getGroupId(), told.getUsage()))
+                    .ifPresent(former -> count(former, -1));
+            count(told.getUsage(), 1);
         });
         isDiskLow |= report.getDiskLow();
         NamespaceUsage.Builder answer = NamespaceUsage.newBuilder();
         for (Namespace row : List.copyOf(registry.access().namespaces().all())) {
             decide(row);
             if (isComplete && (report.getWantsAll() || touched.contains(row.prefix()))) {
-                answer.putByPrefix(row.prefix(), NamespaceCodec.encode(amountsOf(row.prefix())));
+                answer.addPrefixesBuilder()
+                        .setPrefix(row.prefix())
+                        .setAmounts(NamespaceCodec.encode(amountsOf(row.prefix())));
             }
         }
         return new Result.Ok<>(answer.build());
     }
 
     private void count(NamespaceUsage usage, int sign) {
-        usage.getByPrefixMap().forEach((prefix, amounts) -> NamespaceCodec.decode(amounts)
-                .forEach((limit, amount) -> total(limit).add(prefix, sign * amount)));
+        usage.getPrefixesList().forEach(held -> NamespaceCodec.decode(held.getAmounts())
+                .forEach((limit, amount) -> total(limit).add(held.getPrefix(), sign * amount)));
     }
 
     private PrefixCounts total(Limit limit) {

@@ -186,8 +186,9 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
                             prefix, any -> new TreeMap<>())
                     .put(held.getKey(), count)));
             NamespaceUsage.Builder usage = NamespaceUsage.newBuilder();
-            byPrefix.forEach((prefix, amounts) -> usage.putByPrefix(prefix, NamespaceCodec.encode(amounts)));
-            report.putCoordinators(groupId, usage.build());
+            byPrefix.forEach((prefix, amounts) ->
+                    usage.addPrefixesBuilder().setPrefix(prefix).setAmounts(NamespaceCodec.encode(amounts)));
+            report.addCoordinatorsBuilder().setGroupId(groupId).setUsage(usage);
         }
     }
 
@@ -195,8 +196,8 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
     private void onAnswer(Result<NamespaceUsage> result) {
         if (result instanceof Result.Ok<NamespaceUsage> answer) {
             answer.value()
-                    .getByPrefixMap()
-                    .forEach((prefix, amounts) -> totals.put(prefix, NamespaceCodec.decode(amounts)));
+                    .getPrefixesList()
+                    .forEach(held -> totals.put(held.getPrefix(), NamespaceCodec.decode(held.getAmounts())));
         }
         node.loop().schedule(PAUSE_NANOS, () -> {
             isReporting = false;
