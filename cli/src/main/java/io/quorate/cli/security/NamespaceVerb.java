@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -82,17 +83,11 @@ public final class NamespaceVerb extends Verb {
                 description = "A user or role that manages the namespace. Repeatable.")
         private List<String> administrators = new ArrayList<>();
 
-        ChangeVerb(CliContext context) {
-            super(context);
-        }
-
         @Option(
                 names = "--max-replicas",
                 paramLabel = "N",
                 description = "The partitions of all its topics, each counted with its replicas.")
-        void replicas(long most) {
-            limit(Limit.REPLICAS, most);
-        }
+        private @Nullable Long replicas;
 
         @Option(
                 names = "--max-stored-bytes",
@@ -100,58 +95,54 @@ public final class NamespaceVerb extends Verb {
                 converter = LongSizes.class,
                 description =
                         "On the disks of all replicas, for example 500GiB; the archive does not count. Appends under way may pass it.")
-        void storedBytes(long most) {
-            limit(Limit.STORED_BYTES, most);
-        }
+        private @Nullable Long storedBytes;
 
         @Option(
                 names = "--max-groups",
                 paramLabel = "N",
                 description = "Consumer groups. Requests under way may pass this limit and the next two.")
-        void groups(long most) {
-            limit(Limit.GROUPS, most);
-        }
+        private @Nullable Long groups;
 
         @Option(names = "--max-offsets", paramLabel = "N", description = "The committed offsets of all its groups.")
-        void offsets(long most) {
-            limit(Limit.OFFSETS, most);
-        }
+        private @Nullable Long offsets;
 
         @Option(names = "--max-transactional-ids", paramLabel = "N", description = "Transactional ids.")
-        void transactionalIds(long most) {
-            limit(Limit.TRANSACTIONAL_IDS, most);
-        }
+        private @Nullable Long transactionalIds;
 
         @Option(names = "--max-users", paramLabel = "N", description = "Users whose names begin with the prefix.")
-        void users(long most) {
-            limit(Limit.USERS, most);
-        }
+        private @Nullable Long users;
 
         @Option(names = "--max-tokens", paramLabel = "N", description = "The valid tokens of these users.")
-        void tokens(long most) {
-            limit(Limit.TOKENS, most);
-        }
+        private @Nullable Long tokens;
 
         @Option(names = "--max-rules", paramLabel = "N", description = "Rules about its names, for any user.")
-        void rules(long most) {
-            limit(Limit.RULES, most);
-        }
+        private @Nullable Long rules;
 
         @Option(names = "--default-partitions", paramLabel = "N", description = "For new topics.")
-        void partitions(int count) {
-            change = change.withDefaultPartitions(count);
-        }
+        private @Nullable Integer partitions;
 
         @Option(names = "--default-replicas", paramLabel = "N", description = "For new topics.")
-        void replicationFactor(int count) {
-            change = change.withDefaultReplicationFactor(count);
+        private @Nullable Integer replicationFactor;
+
+        ChangeVerb(CliContext context) {
+            super(context);
         }
 
-        private void limit(Limit limit, long most) {
-            change = change.withLimit(limit, most);
+        private void limit(Limit limit, @Nullable Long most) {
+            change = most == null ? change : change.withLimit(limit, most);
         }
 
         final NamespaceChange named() {
+            limit(Limit.REPLICAS, replicas);
+            limit(Limit.STORED_BYTES, storedBytes);
+            limit(Limit.GROUPS, groups);
+            limit(Limit.OFFSETS, offsets);
+            limit(Limit.TRANSACTIONAL_IDS, transactionalIds);
+            limit(Limit.USERS, users);
+            limit(Limit.TOKENS, tokens);
+            limit(Limit.RULES, rules);
+            change = partitions == null ? change : change.withDefaultPartitions(partitions);
+            change = replicationFactor == null ? change : change.withDefaultReplicationFactor(replicationFactor);
             settings.forEach((name, value) -> change = change.withDefaultSetting(name, value));
             administrators.forEach(name -> change = change.withAdministrator(name));
             return change;
