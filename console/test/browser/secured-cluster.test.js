@@ -244,46 +244,46 @@ describe('on the screen Access, markup stays text and each view passes axe', () 
 });
 
 describe('the screen Access of a team and of an auditor', () => {
-  const lead = {user: 'shop.lead', password: 'the password of the lead'};
+  const lead = {user: 'mall.lead', password: 'the password of the lead'};
   const auditor = {user: 'inspector', password: 'the password of the auditor'};
   const buttons = async place => place.getByRole('button').allTextContents();
 
   before(async () => {
     await cluster.call('POST /v1/users', lead);
     await cluster.call('POST /v1/users', {...auditor, auditor: true});
-    await cluster.call('POST /v1/users', {user: 'corp:role:shop'});
-    await cluster.call('POST /v1/namespaces', {prefix: 'shop.', administrators: [lead.user, 'corp:role:shop']});
+    await cluster.call('POST /v1/users', {user: 'corp:role:mall'});
+    await cluster.call('POST /v1/namespaces', {prefix: 'mall.', administrators: [lead.user, 'corp:role:mall']});
   });
 
   inBrowser("a team's administrator adds a user with a rule and a token, and sees no other team", async page => {
     const dialog = page.getByRole('dialog');
     await openAs(page, lead, 'access');
     await press(page, 'Add user');
-    await dialog.getByLabel('Name').fill('shop.api');
+    await dialog.getByLabel('Name').fill('mall.api');
     await press(dialog, 'Add user');
-    await see(table(page, 'users'), 'shop.api');
-    await see(table(page, 'users'), 'administers shop.');
+    await see(table(page, 'users'), 'mall.api');
+    await see(table(page, 'users'), 'administers mall.');
     assert.deepEqual(await buttons(table(page, 'users')), ['Change', 'Set password', 'Remove']);
     assert.doesNotMatch(await table(page, 'users').textContent(), /root/);
 
     await follow(page, 'Rules');
     await press(page, 'Add rule');
-    await dialog.getByLabel('User or role').fill('shop.api');
-    await dialog.getByLabel('Name').fill('shop.Käufe*');
+    await dialog.getByLabel('User or role').fill('mall.api');
+    await dialog.getByLabel('Name').fill('mall.Käufe*');
     await dialog.locator('[name=kind]').selectOption('group');
     await press(dialog, 'Add rule');
-    await see(table(page, 'rules'), 'shop.Käufe');
+    await see(table(page, 'rules'), 'mall.Käufe');
 
     await follow(page, 'Tokens');
     await press(page, 'Create token');
-    await dialog.getByLabel('User', {exact: true}).fill('shop.api');
+    await dialog.getByLabel('User', {exact: true}).fill('mall.api');
     await press(dialog, 'Create token');
     await see(dialog, 'Copy the token now.');
   });
 
   inBrowser('an auditor sees all lists without a button that changes them, and the audit log in words', async page => {
     await openAs(page, auditor, 'access');
-    await see(table(page, 'users').getByRole('row', {name: /corp:role:shop/}), /^role$/);
+    await see(table(page, 'users').getByRole('row', {name: /corp:role:mall/}), /^role$/);
     for (const view of ['Users', 'Rules', 'Quotas']) {
       await follow(page, view);
       await table(page, view.toLowerCase()).waitFor();
