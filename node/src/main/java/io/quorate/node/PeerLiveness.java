@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The failure detector of a node, for all its groups. Each node sends its peers signs of life from its event loop, so a
  * loop that hangs sends none. A peer is trusted until it has been silent for longer than the patience, and then suspected.
  *
- * <p>The patience is four signs, plus three times the worst recent delay: that of the peer's messages, or that of this
+ * <p>The patience is a minimum election timeout, plus three times the worst recent delay: that of the peer's messages, or that of this
  * node's own loop. So it is short on a quiet machine and long on a starved one.
  *
  * <p>Time is counted in ticks of the loop. So a process that was paused reads its waiting messages before it considers
@@ -25,7 +25,6 @@ final class PeerLiveness {
     /** The signs of a cluster grow with the square of its nodes. A node with this many peers sends half as many. */
     private static final int MANY_PEERS = 10;
 
-    private static final int MISSED_SIGNS = 4;
     private static final int DELAY_FACTOR = 3;
     /** In minimum election timeouts: 30 s with the usual settings. */
     private static final int HALF_LIFE_TIMEOUTS = 75;
@@ -66,7 +65,7 @@ final class PeerLiveness {
      *     or suspected: each group counts its own time
      * @param sendSign sends a sign of life to all peers
      * @param onSuspected called once per silence, when it has lasted the patience
-     * @param onSilent called once per silence, with its ticks, when it has lasted a minimum election timeout too
+     * @param onSilent called then too, with the silent ticks. After a broken connection it needs only an election timeout
      */
     PeerLiveness(
             Iterable<NodeId> others,
@@ -130,13 +129,9 @@ final class PeerLiveness {
     }
 
     private int patienceTicks(double peerDelayTicks) {
-        if (!isOn.getAsBoolean()) {
-            return config.electionTimeoutTicks();
-        }
-        int least = Math.min(MISSED_SIGNS * signTicks(), config.electionTimeoutTicks());
-        return (int) Math.min(
-                MAX_PATIENCE_TIMEOUTS * config.electionTimeoutTicks(),
-                least + DELAY_FACTOR * Math.max(peerDelayTicks, worstOwnDelayTicks));
+        int least = config.electionTimeoutTicks();
+        double delayTicks = isOn.getAsBoolean() ? Math.max(peerDelayTicks, worstOwnDelayTicks) : 0;
+        return (int) Math.min(MAX_PATIENCE_TIMEOUTS * least, least + DELAY_FACTOR * delayTicks);
     }
 
     /** @param hasIdleGroups whether this node has an idle group, so that its peers depend on its signs */

@@ -86,7 +86,7 @@ public final class ConfigKeys {
             "raft.election_timeout_ticks",
             integer(2, 10_000),
             20,
-            "The unit of the waits for a silent leader: a quiet cluster waits three fifths of it, and a starved one up to"
+            "Ticks without a sign of the leader's node after which its followers start an election. Slow nodes wait up to"
                     + " seven times as long. At least twice `raft.heartbeat_ticks`.");
     static final ConfigKey<Integer> REPLACE_VOTER_AFTER_MS = withDefault(
             "raft.replace_voter_after_ms",

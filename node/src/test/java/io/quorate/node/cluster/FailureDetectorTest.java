@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("With one failure detector for all groups of a node")
 class FailureDetectorTest {
-    /** Four signs of life, a tick to campaign, and one early campaign that may come too soon for the other follower. */
-    private static final long QUICK_MILLIS = 340;
+    /** An election timeout, a tick to campaign, and one early campaign that may come too soon for the other follower. */
+    private static final long QUICK_MILLIS = 500;
 
     private static final long LONGEST_ELECTION_TIMEOUT_MILLIS = 800;
     private static final long TRUSTED_MILLIS = 4_000;
@@ -69,7 +69,7 @@ class FailureDetectorTest {
 
     @ParameterizedTest(name = "{0} partitions, idle after {1} ticks")
     @CsvSource({"1, 0", "1, 50", "12, 0", "12, 50"})
-    @DisplayName("a frozen leader of a quiet cluster is replaced sooner than an election timeout")
+    @DisplayName("a frozen leader of a quiet cluster is replaced right after the shortest election timeout")
     void frozen(int count, int quiesceAfterTicks) {
         start(count, quiesceAfterTicks);
 
@@ -113,7 +113,7 @@ class FailureDetectorTest {
 
         leader.freeze(9_000);
 
-        assertReplacedWithin(2_800 + QUICK_MILLIS);
+        assertReplacedWithin(2_400 + QUICK_MILLIS);
     }
 
     @Test

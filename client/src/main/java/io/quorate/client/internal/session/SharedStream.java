@@ -86,7 +86,7 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
     /** Nodes send a response every two seconds. */
     private static final long LONGEST_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** A cluster needs at least this long to replace a frozen leader. */
+    /** Shorter than a cluster needs to replace a frozen leader. */
     private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final ClientLoop loop;
