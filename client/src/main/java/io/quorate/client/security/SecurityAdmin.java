@@ -91,12 +91,18 @@ public interface SecurityAdmin {
     UserInfo alterUser(String user, UserChange change);
 
     /** As {@link #createUser}. An auditor describes everything, lists users and rights, and reads the audit log. */
-    UserInfo createAuditor(NewUser user);
+    default UserInfo createAuditor(NewUser user) {
+        throw new UnsupportedOperationException(getClass().getName() + " has no auditors");
+    }
 
-    UserInfo setAuditor(String user, boolean auditor);
+    default UserInfo setAuditor(String user, boolean auditor) {
+        throw new UnsupportedOperationException(getClass().getName() + " has no auditors");
+    }
 
     /** Returns the names of the users and roles that are auditors. */
-    List<String> listAuditors();
+    default List<String> listAuditors() {
+        throw new UnsupportedOperationException(getClass().getName() + " has no auditors");
+    }
 
     /** Replaces all passwords of a user, who may be {@link #CALLER}. */
     UserInfo setPassword(String user, String password);
