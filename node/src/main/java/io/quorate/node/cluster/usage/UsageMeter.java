@@ -6,7 +6,6 @@ import io.quorate.internal.v1.UsageReport;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.coordinator.runtime.NamespaceLink;
@@ -50,6 +49,9 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+    /** The next report waits no longer for an answer. Appends would pass a limit while a lost report times out. */
+    private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
     private static final ProtobufKind<UsageReport, NamespaceUsage> KIND =
             new ProtobufKind<>(20, UsageReport.parser(), NamespaceUsage.parser());
 
@@ -69,6 +71,9 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
     private final Map<String, Long> appended = new LinkedHashMap<>();
 
     private long ticks;
+    /** The number of the last report that no longer holds back the next. */
+    private long finished;
+
     private boolean isWanted;
     private boolean wantsAll;
     private boolean isReporting;
@@ -166,11 +171,26 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
         appended.clear();
         isWanted = false;
         wantsAll = false;
-        Slices.each(
-                node.loop(),
-                groupIds,
-                groupId -> measure(groupId, report),
-                () -> questions.askLeader(GroupName.METADATA, KIND.question(report.build()), this::onAnswer));
+        Slices.each(node.loop(), groupIds, groupId -> measure(groupId, report), () -> send(report.build()));
+    }
+
+    /** The next whole report makes up for one that has failed. */
+    private void send(UsageReport report) {
+        long number = finished + 1;
+        Runnable next = () -> {
+            if (finished < number) {
+                finished = number;
+                isReporting = false;
+                if (isWanted) {
+                    reportSoon();
+                }
+            }
+        };
+        node.loop().schedule(ANSWER_NANOS, next);
+        questions.askLeader(GroupName.METADATA, KIND.question(report), result -> {
+            result.ifOkOrElse(this::onAnswer, later -> {});
+            node.loop().schedule(PAUSE_NANOS, next);
+        });
     }
 
     private void measure(long groupId, UsageReport.Builder report) {
@@ -192,18 +212,7 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
         }
     }
 
-    /** The next whole report makes up for one that has failed. */
-    private void onAnswer(Result<NamespaceUsage> result) {
-        if (result instanceof Result.Ok<NamespaceUsage> answer) {
-            answer.value()
-                    .getPrefixesList()
-                    .forEach(held -> totals.put(held.getPrefix(), NamespaceCodec.decode(held.getAmounts())));
-        }
-        node.loop().schedule(PAUSE_NANOS, () -> {
-            isReporting = false;
-            if (isWanted) {
-                reportSoon();
-            }
-        });
+    private void onAnswer(NamespaceUsage usage) {
+        usage.getPrefixesList().forEach(held -> totals.put(held.getPrefix(), NamespaceCodec.decode(held.getAmounts())));
     }
 }
