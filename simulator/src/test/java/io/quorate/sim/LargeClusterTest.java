@@ -74,11 +74,12 @@ class LargeClusterTest {
         }
 
         @Test
-        @DisplayName("costs an idle node three times as much with three times the peers")
+        @DisplayName(
+                "costs an idle node with three times the peers half as much for each, since signs of life are rarer")
         void idleByPeers() {
             assertEquals(
-                    3.0, (double) moreNodes.idle().messages() / small.idle().messages(), 3 * ROUNDING);
-            assertEquals(3.0, (double) moreNodes.idle().bytes() / small.idle().bytes(), 3 * ROUNDING);
+                    1.5, (double) moreNodes.idle().messages() / small.idle().messages(), 3 * ROUNDING);
+            assertEquals(1.5, (double) moreNodes.idle().bytes() / small.idle().bytes(), 3 * ROUNDING);
             assertEquals(0, moreNodes.idle().groups());
         }
 

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -72,6 +73,7 @@ public final class SimulatedNetwork {
 
     private final Traffic[] sentBy;
     private final List<Echo> echoes = new ArrayList<>();
+    private final Map<Integer, PeerMessage.Status> lastStatus = new TreeMap<>();
     private final long calmNanos;
 
     private int lateExchangePermille;
@@ -153,7 +155,32 @@ public final class SimulatedNetwork {
     public void echo(int node, long groupId, int forMillis) {
         Echo echo = new Echo(node, groupId, time.nowMillis() + forMillis, new TreeSet<>());
         echoes.add(echo);
+        PeerMessage.Status last = lastStatus.get(node);
+        for (int peer = 1; last != null && peer < endpoints.length; peer++) {
+            if (peer != node && isConnected(node, peer)) {
+                transmit(node, peer, PeerWire.encode(resigning(last, groupId)), false, 0);
+            }
+        }
         time.schedule(millis(forMillis), "net-echo-ends", () -> echoes.remove(echo));
+    }
+
+    /** Without this status the followers would trust their leader's node, and wait. */
+    private static PeerMessage.Status resigning(PeerMessage.Status last, long groupId) {
+        return new PeerMessage.Status(
+                last.clientAddress(),
+                last.incarnation(),
+                List.of(),
+                false,
+                last.diskFull(),
+                last.diskStalled(),
+                last.admission(),
+                last.peerAddress(),
+                last.featureLevel(),
+                last.clock(),
+                last.lineage(),
+                last.kafka(),
+                last.zone(),
+                new PeerMessage.ListSync(List.of(groupId), OptionalLong.empty(), false));
     }
 
     /** Whether the message is lost. The first one of a peer is not, and gets its copies here. */
@@ -313,6 +340,9 @@ public final class SimulatedNetwork {
     private void send(int from, int to, PeerMessage message) {
         tap.onSend(new NodeId(from), new NodeId(to), message);
         sent++;
+        if (message instanceof PeerMessage.Status status) {
+            lastStatus.put(from, status);
+        }
         if (!isConnected(from, to) || happens(options.lossPermille())) {
             return;
         }

@@ -57,6 +57,7 @@ public record Fault(long atNanos, Kind kind, List<Long> arguments) {
         /**
          * A node gets no news of one group. Its messages of that group are lost both ways, and so are the statuses of
          * its peers. Only one old message of each peer arrives again and again, so a leader believes that it still leads.
+         * Its peers hear that it has resigned.
          */
         ECHO("node", "group", "for"),
         /** Each call of the bucket fails, on all nodes. */
