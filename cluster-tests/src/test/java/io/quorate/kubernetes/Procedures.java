@@ -291,7 +291,9 @@ final class Procedures {
         Release.await("the metadata leader knows that node 2 has lost its disk", () -> Stream.of(1, 3)
                 .map(id -> client.admin().describeCluster("log-" + id + ".shop.svc:7400"))
                 .filter(view -> view.metadata().leaderId() == view.answeringNode())
-                .anyMatch(view -> view.nodes().get(1).standing().equals("LOST")));
+                .map(view -> view.nodes().get(1))
+                // The leader may hear the node before its own connection stands, and readmits only a node that is up.
+                .anyMatch(node -> node.standing().equals("LOST") && node.up()));
         release.kubectl("wait pdb/log --for=jsonpath={.status.disruptionsAllowed}=0 --timeout 3m")
                 .succeeded();
         Path eviction = Files.writeString(
