@@ -447,8 +447,10 @@ final class Procedures {
         secure("-n 5", "another").refused("log runs with an authority");
         Command.run("helm -n shop uninstall log").succeeded();
 
+        // Some of these installs have no TLS, which the logins of pods need.
+        release.set("podLogins", "false");
         release.helm("--set nodes=1").refused("the cluster has 3");
-        release.helm("--set tls.source=none,external=null,podLogins=false").refused("must stay secret");
+        release.helm("--set tls.source=none,external=null").refused("must stay secret");
         release.helm("--set storage.size=20Gi").refused("a volume cannot shrink");
         release.kubectl("create secret generic log-tls --from-file " + release.file("authority/nodes"))
                 .succeeded();
