@@ -75,11 +75,12 @@ class LargeClusterTest {
 
         @Test
         @DisplayName(
-                "costs an idle node with three times the peers half as much for each, since signs of life are rarer")
+                "costs an idle node with three times the peers half as many messages for each, since signs of life are rarer")
         void idleByPeers() {
             assertEquals(
                     1.5, (double) moreNodes.idle().messages() / small.idle().messages(), 3 * ROUNDING);
-            assertEquals(1.5, (double) moreNodes.idle().bytes() / small.idle().bytes(), 3 * ROUNDING);
+            // Statuses keep their rate, and have a good quarter of the bytes.
+            assertEquals(1.9, (double) moreNodes.idle().bytes() / small.idle().bytes(), 3 * ROUNDING);
             assertEquals(0, moreNodes.idle().groups());
         }
 
