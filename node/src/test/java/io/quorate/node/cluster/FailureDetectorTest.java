@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.seam.PeerMessage;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -162,6 +163,24 @@ class FailureDetectorTest {
 
         // The leader needs one timeout to resign. Two campaigns may split the votes once.
         assertReplacedWithin(3 * LONGEST_ELECTION_TIMEOUT_MILLIS);
+    }
+
+    @Test
+    @DisplayName("a leader that resigns tells its peers at once, and not only with its next digest")
+    void resignation() {
+        start(1, 0);
+        List<PeerMessage.ListSync> resignations = new ArrayList<>();
+        cluster.network().tap((from, message) -> {
+            if (message instanceof PeerMessage.Status status
+                    && !status.sync().resigned().isEmpty()) {
+                resignations.add(status.sync());
+            }
+        });
+
+        cluster.network().dropTo((to, message) -> to.equals(leader.id()));
+        cluster.await("a resignation", () -> !resignations.isEmpty());
+
+        assertTrue(resignations.get(0).digest().isEmpty(), resignations::toString);
     }
 
     @Test

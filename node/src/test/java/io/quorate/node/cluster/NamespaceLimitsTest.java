@@ -24,20 +24,26 @@ import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.NamespaceGauge;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.v1.DescribeClusterResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("A namespace")
 class NamespaceLimitsTest {
+    /** The kind of this question between nodes. */
+    private static final int USAGE_REPORT = 20;
+
     private static final int SETTLE_MILLIS = 3_000;
     private static final String KIB = "x".repeat(1_000);
 
@@ -360,5 +366,36 @@ class NamespaceLimitsTest {
         }
 
         assertTrue(warnings().contains(" users: namespace \"shop.\" has " + users + ", and each may have"), warnings());
+    }
+
+    @Test
+    @DisplayName("is stopped at its limit of bytes although one report of the usage is lost")
+    void lostReport() {
+        start(1, Capacity.LARGE);
+        change(new AccessChange.CreateNamespace(shop(Map.of(Limit.STORED_BYTES, 300L << 10))));
+        cluster.create("shop.wide", 3, 3, 0).value();
+        cluster.awaitLastingLeaders();
+        cluster.run(3_000);
+        TopicPartition remote = IntStream.range(0, 3)
+                .mapToObj(number -> new TopicPartition("shop.wide", number))
+                .filter(partition -> cluster.leader(partition) != cluster.metadataLeader())
+                .findFirst()
+                .orElseThrow();
+        VirtualNode leader = cluster.leader(remote);
+        AtomicBoolean isLost = new AtomicBoolean();
+        cluster.network()
+                .drop((from, message) -> from.equals(leader.id())
+                        && message instanceof PeerMessage.Question question
+                        && new FieldReader(question.body(), "a question").integer() == USAGE_REPORT
+                        && isLost.compareAndSet(false, true));
+
+        int taken = 0;
+        while (taken < 40 && cluster.append(remote, VirtualCluster.plain("x".repeat(10 << 10))).refusal == null) {
+            taken++;
+            cluster.run(20);
+        }
+
+        assertTrue(isLost.get());
+        assertTrue(taken <= 15, "took " + taken + " batches, and 10 reach the limit");
     }
 }
