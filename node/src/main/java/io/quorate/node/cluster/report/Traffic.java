@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What each partition has taken and served on this node in the last hour. All nodes end their steps at the same times
+ * Counts the appends and reads of each partition on this node, for the last hour. All nodes end their steps at the same times
  * of the cluster, so their points can be added. Event loop only.
  */
 public final class Traffic {
