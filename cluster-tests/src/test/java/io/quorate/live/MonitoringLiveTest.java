@@ -15,7 +15,10 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.TopicOptions;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
+import io.quorate.client.security.IssuerSettings;
+import io.quorate.client.security.NamespaceChange;
 import io.quorate.manual.MonitoringFiles;
+import io.quorate.wire.oidc.TestIssuer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -82,6 +85,9 @@ class MonitoringLiveTest {
     private void killLeaderUnderLoad() throws Exception {
         try (QuorateClient client = cluster.connect(Duration.ofSeconds(5))) {
             cluster.createTopic(client, "orders");
+            client.namespaces().create("shop.", NamespaceChange.NONE);
+            IssuerSettings issuer = IssuerSettings.NONE.withUrl("corp").withAudience("quorate");
+            client.issuers().add("corp", issuer.withKeys(new TestIssuer().keySet()));
             client.admin().createTopic("one-copy", 3, 1);
             client.admin()
                     .createTopic(

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.usage;
 
+import io.quorate.internal.v1.LogUsage;
 import io.quorate.internal.v1.NamespaceUsage;
 import io.quorate.internal.v1.UsageReport;
 import io.quorate.node.api.Result;
@@ -102,20 +103,17 @@ final class UsageLedger {
         }
         MetadataStateMachine registry = metadata.registry();
         Set<String> touched = new TreeSet<>();
-        report.getLogBytesMap()
-                .forEach((groupId, bytes) -> registry.nameOf(groupId).ifPresent(name -> {
-                    String prefix = registry.access().namespaces().prefixOf(name.topic());
-                    long more = bytes - Objects.requireNonNullElse(logBytes.put(groupId, bytes), 0L);
-                    total(Limit.STORED_BYTES)
-                            .add(
-                                    prefix,
-                                    more
-                                            * registry.partition(groupId)
-                                                    .orElseThrow()
-                                                    .replicas()
-                                                    .size());
-                    touched.add(prefix);
-                }));
+        for (LogUsage log : report.getLogsList()) {
+            long groupId = log.getGroupId();
+            registry.nameOf(groupId).ifPresent(name -> {
+                String prefix = registry.access().namespaces().prefixOf(name.topic());
+                long more = log.getBytes() - Objects.requireNonNullElse(logBytes.put(groupId, log.getBytes()), 0L);
+                int replicas =
+                        registry.partition(groupId).orElseThrow().replicas().size();
+                total(Limit.STORED_BYTES).add(prefix, more * replicas);
+                touched.add(prefix);
+            });
+        }
         report.getCoordinatorsList().forEach(told -> {
             Optional.ofNullable(coordinators.put(told.getGroupId(), told.getUsage()))
                     .ifPresent(former -> count(former, -1));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.usage;
 
+import io.quorate.internal.v1.LogUsage;
 import io.quorate.internal.v1.NamespaceUsage;
 import io.quorate.internal.v1.UsageReport;
 import io.quorate.node.api.ClusterView.SpaceLevel;
@@ -197,7 +198,9 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
         if (reports.facts(groupId).filter(ReplicaFacts::isReadyLeader).isEmpty()) {
             return;
         }
-        reports.log(groupId).ifPresent(log -> log.bytes().ifPresent(bytes -> report.putLogBytes(groupId, bytes)));
+        reports.log(groupId).ifPresent(log -> log.bytes()
+                .ifPresent(bytes ->
+                        report.addLogs(LogUsage.newBuilder().setGroupId(groupId).setBytes(bytes))));
         List<Map.Entry<Limit, PrefixCounts>> counts =
                 coordinators.getOrDefault(groupId, List::of).get();
         if (!counts.isEmpty()) {
