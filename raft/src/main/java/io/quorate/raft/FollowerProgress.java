@@ -258,6 +258,10 @@ final class FollowerProgress {
     void received(OptionalLong index) {
         tellsReceived = index.isPresent();
         receivedIndex = index.orElse(0);
+        if (receivedIndex > matchIndex) {
+            // Its disk is slow. To send the entries again would only make more work for both.
+            stalledTicks = 0;
+        }
     }
 
     /** The last probe has probably not reached the follower, so another one may be sent. */

@@ -40,6 +40,7 @@ import io.quorate.raft.message.TimeoutNow;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -338,6 +339,25 @@ class LeaderTest {
         assertEquals(id(2, 2), appendsTo(N2, core.drain()).get(0).previous());
         assertFalse(status(core, N2).replicating());
         assertTrue(status(core, N3).replicating(), "all of it is acknowledged");
+    }
+
+    @Test
+    @DisplayName("appends are not sent again while the follower says that it has them, but once it has lost them")
+    void slowDisk() {
+        RaftCore core = settledLeader(CONFIG, 1);
+        core.propose(command(1));
+        core.drain();
+        for (int i = 0; i < 3 * ELECTION_TIMEOUT; i++) {
+            core.tick();
+            core.step(N2, new HeartbeatResponse(2, 1, false, OptionalLong.of(3)));
+        }
+        assertEquals(List.of(), appendsTo(N2, core.drain()));
+
+        for (int i = 0; i < ELECTION_TIMEOUT; i++) {
+            core.tick();
+            core.step(N2, new HeartbeatResponse(2, 1, false, OptionalLong.of(0)));
+        }
+        assertEquals(id(2, 2), appendsTo(N2, core.drain()).get(0).previous());
     }
 
     @Test
