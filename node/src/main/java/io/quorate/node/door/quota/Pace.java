@@ -4,19 +4,22 @@ package io.quorate.node.door.quota;
 import java.util.Optional;
 
 /**
- * Delays the next message of a client, for its quota and then for its slice of the event loop. The protocol reads
+ * Delays the next message of a client, for its quota, for the {@link CongestionWindow}, and then for its slice of the event loop. The protocol reads
  * nothing meanwhile, so its flow control holds back the client. Event loop only.
  */
 public final class Pace {
     private final Tenant tenant;
     private final ClientSlices slices;
+    private final CongestionWindow.Share share;
     private final boolean carriesBatches;
+    private final Runnable awaitWindow = this::awaitWindow;
     private final Runnable awaitSlice = this::awaitSlice;
     private final Runnable onTurn = this::onTurn;
     private Optional<TokenBucket> pausedBy = Optional.empty();
     private Runnable takeMessage = () -> {};
 
-    Pace(Tenant tenant, ClientSlices slices, boolean carriesBatches) {
+    Pace(Tenant tenant, ClientSlices slices, CongestionWindow.Share share, boolean carriesBatches) {
+        this.share = share;
         this.tenant = tenant;
         this.slices = slices;
         this.carriesBatches = carriesBatches;
@@ -28,7 +31,7 @@ public final class Pace {
         if (carriesBatches && tenant instanceof MeteredUser user) {
             pausedBy = user.pausingSessions();
         }
-        pausedBy.ifPresentOrElse(bucket -> bucket.pause(awaitSlice), awaitSlice);
+        pausedBy.ifPresentOrElse(bucket -> bucket.pause(awaitWindow), awaitWindow);
     }
 
     /** Like {@link #next} for a message that writes no records, such as a heartbeat. The quota of writes spares it. */
@@ -36,6 +39,20 @@ public final class Pace {
         this.takeMessage = takeMessage;
         pausedBy = tenant instanceof MeteredUser user ? user.pausingRequests() : Optional.empty();
         pausedBy.ifPresentOrElse(bucket -> bucket.pause(awaitSlice), awaitSlice);
+    }
+
+    /** Counts a batch that goes to its partition, until {@link #onAnswered}. Returns the time for {@link #onAppended}. */
+    public long onBatch(int bytes) {
+        return share.onBatch(bytes);
+    }
+
+    /** The batch is committed, and is no duplicate. */
+    public void onAppended(long sinceNanos) {
+        share.onAppended(sinceNanos);
+    }
+
+    public void onAnswered(int bytes) {
+        share.onAnswered(bytes);
     }
 
     /** Runs the work on a message, and counts its time. */
@@ -50,8 +67,16 @@ public final class Pace {
 
     /** Gives up the client's place in the queues. */
     public void close() {
-        pausedBy.ifPresent(bucket -> bucket.forget(awaitSlice));
+        pausedBy.ifPresent(bucket -> {
+            bucket.forget(awaitWindow);
+            bucket.forget(awaitSlice);
+        });
+        share.close();
         slices.forget(tenant, onTurn);
+    }
+
+    private void awaitWindow() {
+        share.await(awaitSlice);
     }
 
     private void awaitSlice() {

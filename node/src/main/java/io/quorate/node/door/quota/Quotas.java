@@ -29,6 +29,7 @@ public final class Quotas {
     private final EventLoop loop;
     private final Function<Actor, Quota> quotaOf;
     private final ClientSlices slices;
+    private final CongestionWindow window;
     private final UserShares unanswered;
     private final UserShares streams = new UserShares(MAX_OPEN_STREAMS, "open sessions and reads", STREAM_RETRY_MILLIS);
     private final Map<String, MeteredUser> users = new LinkedHashMap<>();
@@ -37,6 +38,7 @@ public final class Quotas {
         this.loop = loop;
         this.quotaOf = quotaOf;
         this.slices = new ClientSlices(loop);
+        this.window = new CongestionWindow(loop, maxInflightBytes);
         this.unanswered = new UserShares(maxInflightBytes, "bytes of unanswered appends", APPEND_RETRY_MILLIS);
     }
 
@@ -76,7 +78,7 @@ public final class Quotas {
     }
 
     public Pace paceOf(Tenant tenant, Charge charge) {
-        return new Pace(tenant, slices, charge.carriesBatches());
+        return new Pace(tenant, slices, window.new Share(), charge.carriesBatches());
     }
 
     /** Can refuse before the request has arrived, which spares the node from parsing it. */

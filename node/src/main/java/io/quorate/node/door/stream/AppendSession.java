@@ -19,6 +19,7 @@ import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.access.Permit;
 import io.quorate.node.door.access.Right;
+import io.quorate.node.door.quota.Pace;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
@@ -81,6 +82,7 @@ public final class AppendSession {
 
     private final Streams streams;
     private final Tenant tenant;
+    private final Pace pace;
     private final Permit permit;
     private final TopicPartition partition;
     // Both are null outside of transactions.
@@ -125,6 +127,7 @@ public final class AppendSession {
             Outlet outlet) {
         this.streams = streams;
         this.tenant = caller.tenant();
+        this.pace = caller.pace();
         this.permit = new Permit(caller, this::drainThenRefuse, () -> unansweredBatches + unsentResults > 0);
         this.partition = partition;
         this.transaction = transaction;
@@ -386,6 +389,7 @@ public final class AppendSession {
         private final long requestId;
         private final int sizeBytes;
         private final int recordCount;
+        private final long sinceNanos;
 
         /** Whether the batch has a producer id. */
         private final boolean idempotent;
@@ -396,6 +400,7 @@ public final class AppendSession {
             Optional<BatchHeader> header = IncomingBatch.headerOf(batch);
             this.requestId = requestId;
             this.sizeBytes = batch.size();
+            this.sinceNanos = pace.onBatch(sizeBytes);
             this.recordCount = header.isPresent() ? header.get().recordCount() : 0;
             this.idempotent = header.isPresent() && header.get().producerId() != 0;
             this.trace = trace;
@@ -416,6 +421,9 @@ public final class AppendSession {
         @Override
         public void onCommitted(long baseOffset, long generation, boolean duplicate) {
             onAnswered();
+            if (!duplicate) {
+                pace.onAppended(sinceNanos);
+            }
             if (trace != null) {
                 trace.onAppended(baseOffset, recordCount, generation, duplicate);
             }
@@ -436,6 +444,7 @@ public final class AppendSession {
 
         private void onAnswered() {
             tenant.onAnswered(sizeBytes);
+            pace.onAnswered(sizeBytes);
             unansweredBatches--;
             unansweredBytes -= sizeBytes;
             unrepeatableBatches -= idempotent ? 0 : 1;

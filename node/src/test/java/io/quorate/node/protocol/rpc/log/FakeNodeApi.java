@@ -36,7 +36,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /** A node that records its requests and lets the test answer them. */
-final class FakeNodeApi implements NodeApi {
+class FakeNodeApi implements NodeApi {
     static final long TIME_MILLIS = 1_900_000_000_000L;
 
     static final long GENERATION = 7;

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.door.quota;
+
+import io.quorate.node.seam.EventLoop;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Keeps the queues of a node short when clients offer more batches than it can replicate. Behind the door all batches are
+ * served in order, so a light client would wait behind the whole backlog of a heavy one.
+ *
+ * <p>The window limits the bytes of the unanswered batches of all clients. While it is full, a client with at least an equal share of it
+ * must wait, and its backlog stays with that client. Nothing is refused.
+ *
+ * <p>As in TCP Vegas, the window follows the delay that queues add to the shortest recent time of an append. So a slow disk or
+ * a distant follower does not shrink it. Event loop only.
+ */
+final class CongestionWindow {
+    /** The least window is this part of the node's limit. A smaller one makes the disk's rounds so small that throughput falls. */
+    private static final int LEAST_PART = 128;
+    /** A batch takes work however small it is. */
+    private static final int BATCH_BYTES = 256;
+
+    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    /** Queues may add this much, and half of the shortest time. */
+    private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
+    /** The shortest time is the lowest mean of this many intervals with appends. */
+    private static final int REMEMBERED_INTERVALS = 50;
+
+    private final EventLoop loop;
+    private final long leastWindow;
+    private final Map<Share, Runnable> waiting = new LinkedHashMap<>();
+    private final ArrayDeque<Long> meanNanos = new ArrayDeque<>();
+
+    private long window;
+    private long unanswered;
+    /** The clients with unanswered batches. */
+    private int active;
+
+    private boolean hasTimer;
+    private boolean releaseDue;
+
+    // The present interval.
+    private long startNanos;
+    private long appends;
+    private long sumNanos;
+    private boolean wasFull;
+
+    CongestionWindow(EventLoop loop, long maxInflightBytes) {
+        this.leastWindow = Math.max(BATCH_BYTES, maxInflightBytes / LEAST_PART);
+        this.window = leastWindow;
+        this.loop = loop;
+        this.startNanos = loop.clock().nanoTime();
+    }
+
+    /** The batches of one stream or connection. */
+    final class Share {
+        private long own;
+
+        /** Runs {@code takeMessage} when this client may add batches, perhaps at once. It replaces one that still waits. */
+        void await(Runnable takeMessage) {
+            if (isUsedUp()) {
+                waiting.put(this, takeMessage);
+                startTimer();
+            } else {
+                waiting.remove(this);
+                takeMessage.run();
+            }
+        }
+
+        private boolean isUsedUp() {
+            return unanswered >= window && own * active >= window;
+        }
+
+        long onBatch(int bytes) {
+            count(BATCH_BYTES + bytes);
+            wasFull |= unanswered >= window;
+            return loop.clock().nanoTime();
+        }
+
+        void onAppended(long sinceNanos) {
+            long now = loop.clock().nanoTime();
+            appends++;
+            sumNanos += now - sinceNanos;
+            adjustIfDue(now);
+        }
+
+        void onAnswered(int bytes) {
+            count(-BATCH_BYTES - bytes);
+            if (!waiting.isEmpty() && !releaseDue) {
+                // The partition that gives this answer cannot take a batch now.
+                releaseDue = true;
+                loop.execute(CongestionWindow.this::release);
+            }
+        }
+
+        private void count(int bytes) {
+            active += Long.signum(own + bytes) - Long.signum(own);
+            own += bytes;
+            unanswered += bytes;
+        }
+
+        void close() {
+            waiting.remove(this);
+        }
+    }
+
+    private void release() {
+        releaseDue = false;
+        for (Share share : List.copyOf(waiting.keySet())) {
+            Runnable takeMessage = share.isUsedUp() ? null : waiting.remove(share);
+            if (takeMessage != null) {
+                takeMessage.run();
+            }
+        }
+    }
+
+    private void startTimer() {
+        if (!hasTimer) {
+            hasTimer = true;
+            loop.schedule(INTERVAL_NANOS, () -> {
+                hasTimer = false;
+                adjustIfDue(loop.clock().nanoTime());
+                release();
+                if (!waiting.isEmpty()) {
+                    startTimer();
+                }
+            });
+        }
+    }
+
+    private void adjustIfDue(long now) {
+        if (now - startNanos < INTERVAL_NANOS) {
+            return;
+        }
+        // Without any append, the batches wait for partitions that have lost their majority. Those must not hold up the
+        // others.
+        if (appends > 0 && isCongested(sumNanos / appends)) {
+            window = Math.max(leastWindow, window / 2);
+        } else if (wasFull) {
+            window += appends > 0 ? window / 2 : window;
+        }
+        startNanos = now;
+        appends = 0;
+        sumNanos = 0;
+        wasFull = unanswered >= window;
+    }
+
+    private boolean isCongested(long mean) {
+        if (meanNanos.size() == REMEMBERED_INTERVALS) {
+            meanNanos.remove();
+        }
+        meanNanos.add(mean);
+        long shortest = Collections.min(meanNanos);
+        return mean > shortest + shortest / 2 + QUEUE_NANOS;
+    }
+}
