@@ -32,8 +32,6 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
     private final class Lane implements AppendSession.Carrier {
         private final long number;
         private final AppendSession session;
-        /** Whether the node has answered on this lane since the last sign of life. */
-        private boolean served;
         /** Whether this lane counts among {@link #busyLanes}. */
         private boolean busy;
 
@@ -82,7 +80,7 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
     private static final int CROWD_LANES = 8;
 
     /** Every response is a sign of life for all lanes. They are told at most this often. */
-    private static final long SIGN_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long SIGN_PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /** Nodes send a response every two seconds. */
     private static final long LONGEST_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -195,7 +193,8 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
         }
         if (lastHeardNanos - lastSignNanos >= SIGN_PERIOD_NANOS) {
             lastSignNanos = lastHeardNanos;
-            List.copyOf(lanes.values()).forEach(SharedStream::signOfLife);
+            List.copyOf(lanes.values())
+                    .forEach(lane -> lane.session.onResponse(AppendSessionResponse.getDefaultInstance()));
         }
     }
 
@@ -212,20 +211,11 @@ final class SharedStream extends ClientCall.Listener<MultiAppendResponse> {
             LaneEnd end = item.getEnd();
             lane.session.onEnded(end.hasRefusal() ? Failure.of(end.getRefusal()) : AppendSession.endedBy(node));
         } else if (item.getResponse().hasOpened() || item.getResponse().getResultsCount() > 0) {
-            lane.served = true;
             lane.session.onResponse(item.getResponse());
             if (!lane.session.hasUnanswered()) {
                 lane.setBusy(false);
             }
         }
-    }
-
-    /** A sign makes a sender more patient. A busy lane gets none, so that it notices soon when its leader hangs. */
-    private static void signOfLife(Lane lane) {
-        if (!lane.served) {
-            lane.session.onResponse(AppendSessionResponse.getDefaultInstance());
-        }
-        lane.served = false;
     }
 
     @Override
