@@ -16,13 +16,16 @@ import io.quorate.logstore.io.OpenLogs;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.logstore.sim.SimulatedDisk.Operation;
 import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -111,6 +114,35 @@ class UnreadableBlockTest {
 
         assertFalse(failure instanceof LostStateException, failure.toString());
         assertTrue(failure.getCause().getMessage().contains("not all can be read"), failure.toString());
+    }
+
+    @ParameterizedTest(name = "unreadable: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("or a wrong byte anywhere in a large entry ends a read before that entry")
+    void largeEntry(boolean unreadable) {
+        Path directory = Path.of("/data/groups/8");
+        List<LogEntry> two = new ArrayList<>(entries.subList(0, 1));
+        byte[] large = new byte[100_001];
+        new Random(1).nextBytes(large);
+        two.add(new LogEntry(new EntryId(1, 2), EntryType.RECORDS, two.get(0).nextOffset(), 1, 0, Payload.wrap(large)));
+        for (int position = 8 << 10; position < large.length; position += 4096) {
+            SimulatedDisk own = new SimulatedDisk(0);
+            try (LogStore store = Logs.open(own, directory, new LogStoreConfig(1 << 20, 8 << 10, 4096))) {
+                store.putHardState(STATE);
+                store.append(two);
+                store.force();
+                assertEquals(two, store.read(1, 2, 1 << 20));
+                Path segment = directory.resolve(Segment.fileName(1));
+                if (unreadable) {
+                    assertTrue(own.spoil(segment, position));
+                } else {
+                    own.corrupt(segment, position, 1);
+                }
+
+                assertEquals(two.subList(0, 1), store.read(1, 2, 1 << 20));
+                assertThrows(CorruptLogException.class, () -> store.read(2, 2, 1 << 20));
+            }
+        }
     }
 
     private static Stream<String> restorable() {

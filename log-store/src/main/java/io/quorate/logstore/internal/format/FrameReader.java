@@ -74,7 +74,7 @@ public final class FrameReader {
         this.buffer = ByteBuffer.allocate(Math.max(MIN_BUFFER_BYTES, bufferBytes));
     }
 
-    /** Passes all further reads to {@code newListener}. It gets the substitute bytes for unreadable blocks. */
+    /** Passes all further reads without {@link #lookWithPayload} to {@code newListener}. It gets the substitute bytes for unreadable blocks. */
     public void setListener(Listener newListener) {
         listener = newListener;
     }
@@ -125,6 +125,10 @@ public final class FrameReader {
             int ready = (int) Math.min(step, bufferPosition + buffered - at);
             if (ready > 0) {
                 step = ready;
+            } else if (keepPayload && kept.length - done >= buffer.capacity() / 2 && readDirectly(kept, done, at)) {
+                crc.update(kept, done, kept.length - done);
+                done = kept.length;
+                continue;
             } else if (!fill(at, step, limit)) {
                 return false;
             }
@@ -136,6 +140,16 @@ public final class FrameReader {
         }
         payload = kept;
         return header.isPayload(crc);
+    }
+
+    /** Spares a large payload the copy through the buffer. After false, the way through the buffer finds out what is wrong. */
+    private boolean readDirectly(byte[] target, int from, long position) throws IOException {
+        try {
+            return file.read(ByteBuffer.wrap(target, from, target.length - from), position) == target.length - from;
+        } catch (IOException e) {
+            BadBlocks.rethrowOtherCause(e);
+            return false;
+        }
     }
 
     /**

@@ -20,7 +20,8 @@ import java.util.function.Supplier;
 /** Reads entries and looks up offsets and times. Any number of threads may use it while the log is written. */
 public final class EntryReader {
     private static final int MIN_BUFFER_BYTES = 16 << 10;
-    private static final int MAX_BUFFER_BYTES = 256 << 10;
+    /** Large payloads bypass the buffer, and small ones are copied while it is in the processor's cache. */
+    private static final int MAX_BUFFER_BYTES = 32 << 10;
 
     private final Supplier<SegmentList> segments;
     private final SegmentFiles files;
