@@ -66,7 +66,7 @@ final class Pressure {
 
     /**
      * Stops the leader with SIGSTOP under a writer and a reader that follows. The pauses last until the next record is
-     * acknowledged, and read. The node is thawed then, or at the cap. A capped pause is only a lower bound.
+     * acknowledged, and read. The node is thawed a turn later, or at the cap. A capped pause is only a lower bound.
      */
     Map<String, Double> frozen(Duration turn) throws InterruptedException, ExecutionException {
         client.awaitPreferredLeaders();
@@ -88,6 +88,8 @@ final class Pressure {
             try {
                 pauses.get(turn.toNanos() * MAX_FROZEN_TURNS, TimeUnit.NANOSECONDS);
                 figures.put("capped (1 = yes)", 0.0);
+                // A node that returns at once looks slow, not frozen, and would get more patience in the next round.
+                TimeUnit.NANOSECONDS.sleep(turn.toNanos());
             } catch (TimeoutException capped) {
                 figures.put("capped (1 = yes)", 1.0);
             } finally {
