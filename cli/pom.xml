@@ -198,7 +198,7 @@
               </arguments>
               <environmentVariables>
                 <JAVA_HOME>${java.home}</JAVA_HOME>
-                <QUORATE_CDS>create</QUORATE_CDS>
+                <QUORATE_CDS>classes</QUORATE_CDS>
               </environmentVariables>
             </configuration>
           </execution>

@@ -7,14 +7,15 @@
 #
 # To lock a container down: --cap-drop ALL --security-opt no-new-privileges --read-only --tmpfs /tmp:exec
 # The node unpacks native libraries in /tmp or in its volume, so one of the two must allow exec.
-ARG BASE_IMAGE=eclipse-temurin:17-jre
+ARG BASE_IMAGE=eclipse-temurin:25-jre
 FROM ${BASE_IMAGE}
 
 COPY cli/target/quorate /opt/quorate
 
-# The class-data archive of the build fits the Java it was made with, so this image makes its own. 7400 is the only
-# account that the node needs; it owns its data and nothing else.
-RUN rm -f /opt/quorate/lib/*.jsa* \
+# An archive of classes fits only the Java that made it, so this image makes its own. On Java 25 it also runs a cluster
+# under load, for a cache with the compilers' profiles. 7400 is the only account that the node needs; it owns its data
+# and nothing else.
+RUN rm -f /opt/quorate/lib/*.jsa* /opt/quorate/lib/*.aot* \
  && QUORATE_CDS=create /opt/quorate/bin/quorate training \
  && mkdir -p /var/lib/quorate \
  && chown 7400:7400 /var/lib/quorate \

@@ -12,7 +12,7 @@ x-node: &node
     context: ..
     dockerfile: deploy/Dockerfile
     args:
-      BASE_IMAGE: ${BASE_IMAGE:-eclipse-temurin:17-jre}
+      BASE_IMAGE: ${BASE_IMAGE:-eclipse-temurin:25-jre}
   restart: unless-stopped
   stop_grace_period: 60s
   # Heap, direct memory and budgets follow from this limit.

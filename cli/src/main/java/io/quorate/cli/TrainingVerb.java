@@ -34,15 +34,20 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /**
  * Runs three nodes, the common verbs and a failover in this process. The JVM then archives the classes that were loaded,
- * and servers and client verbs start in about half the time. The build runs this verb.
+ * and servers and client verbs start in about half the time. The build runs this verb. The launcher adds {@code --load} for
+ * Java's cache of profiles, which needs the code to run hot.
  */
 @Command(name = "training", hidden = true, header = "Exercise everything once, for the class-data archive.")
 final class TrainingVerb extends Verb {
     private static final int NODES = 3;
     private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @Option(names = "--load", description = "Also put the nodes under load, with TLS and Kafka's protocol too.")
+    private boolean load;
 
     TrainingVerb(CliContext context) {
         super(context);
@@ -54,8 +59,11 @@ final class TrainingVerb extends Verb {
         Path directory = temporaryDirectory();
         try {
             List<Integer> ports = LoopbackPorts.check(Collections.nCopies(4 * NODES, 0));
+            Optional<TrainingLoad> heavy = load ? Optional.of(new TrainingLoad(directory)) : Optional.empty();
             for (int node = 1; node <= NODES; node++) {
-                servers.add(QuorateServer.start(ServerOptions.of(config(node, ports, directory), failure -> {})));
+                List<String> more =
+                        heavy.isPresent() ? heavy.get().settings(node) : List.of("log.zero_ahead_bytes=64KiB");
+                servers.add(QuorateServer.start(ServerOptions.of(config(node, ports, directory, more), failure -> {})));
             }
             for (QuorateServer server : servers) {
                 if (!server.awaitReady(PATIENCE)) {
@@ -67,6 +75,7 @@ final class TrainingVerb extends Verb {
             String bootstrap =
                     servers.stream().map(QuorateServer::clientAddress).collect(Collectors.joining(","));
             exerciseVerbs(bootstrap, directory);
+            heavy.ifPresent(work -> work.run(bootstrap, servers));
             exerciseFailover(bootstrap, servers);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -77,7 +86,7 @@ final class TrainingVerb extends Verb {
         return ExitCode.OK;
     }
 
-    private static NodeConfig config(int node, List<Integer> ports, Path directory) {
+    private static NodeConfig config(int node, List<Integer> ports, Path directory, List<String> more) {
         List<String> peers = new ArrayList<>();
         for (int peer = 1; peer <= NODES; peer++) {
             peers.add(peer + "@" + LoopbackPorts.HOST + ":" + ports.get(NODES + peer - 1));
@@ -93,16 +102,37 @@ final class TrainingVerb extends Verb {
                             "node.id: " + node,
                             "client.listen: " + LoopbackPorts.HOST + ":" + ports.get(node - 1),
                             "http.listen: " + LoopbackPorts.HOST + ":" + ports.get(2 * NODES + node - 1),
-                            "kafka.listen: " + LoopbackPorts.HOST + ":" + ports.get(3 * NODES + node - 1),
-                            "log.zero_ahead_bytes: 64KiB"));
+                            "kafka.listen: " + LoopbackPorts.HOST + ":" + ports.get(3 * NODES + node - 1)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         return NodeConfigLoader.load(
-                Optional.of(file), Map.of(), List.of("data.dir=" + directory.resolve("node-" + node)));
+                Optional.of(file),
+                Map.of(),
+                Stream.concat(Stream.of("data.dir=" + directory.resolve("node-" + node)), more.stream())
+                        .toList());
     }
 
     private static void exerciseVerbs(String bootstrap, Path directory) {
+        run(
+                Map.of(Bootstrap.ENVIRONMENT_KEY, bootstrap),
+                directory,
+                "--help",
+                "version",
+                "topic create training --partitions 3",
+                "append training",
+                "read training",
+                "read training -o json",
+                "topic list",
+                "topic describe training",
+                "cluster status",
+                "bench training --records 100 --warmup 0s --verify",
+                "topic describe refused",
+                "dev status",
+                "topic delete training");
+    }
+
+    static void run(Map<String, String> environment, Path directory, String... commands) {
         byte[] input = "one\ntwo\n".getBytes(StandardCharsets.UTF_8);
         Terminal silent = new Terminal(
                 new ByteArrayInputStream(input),
@@ -111,26 +141,11 @@ final class TrainingVerb extends Verb {
                 true,
                 false,
                 false);
-        CliContext context = new CliContext(silent, Map.of(Bootstrap.ENVIRONMENT_KEY, bootstrap), directory);
-        List<String[]> commands = List.of(
-                new String[] {"--help"},
-                new String[] {"version"},
-                new String[] {"topic", "create", "training", "--partitions", "3"},
-                new String[] {"append", "training"},
-                new String[] {"read", "training"},
-                new String[] {"read", "training", "-o", "json"},
-                new String[] {"topic", "list"},
-                new String[] {"topic", "describe", "training"},
-                new String[] {"cluster", "status"},
-                new String[] {"bench", "training", "--records", "100", "--warmup", "0s", "--verify"},
-                new String[] {"topic", "describe", "refused"},
-                new String[] {"dev", "status"},
-                new String[] {"topic", "delete", "training"});
-        for (String[] command : commands) {
-            int exitCode = Main.run(context, command);
+        CliContext context = new CliContext(silent, environment, directory);
+        for (String command : commands) {
+            int exitCode = Main.run(context, command.split(" ", -1));
             if (exitCode != ExitCode.OK && exitCode != ExitCode.NOT_FOUND) {
-                throw CliException.failed(
-                        "TRAINING", "quorate " + String.join(" ", command) + " ended with " + exitCode, "");
+                throw CliException.failed("TRAINING", "quorate " + command + " ended with " + exitCode, "");
             }
         }
     }

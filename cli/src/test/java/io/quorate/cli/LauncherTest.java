@@ -14,6 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -31,7 +32,7 @@ class LauncherTest {
     private static final String STAND_IN = """
             #!/bin/sh
             for argument; do
-                case $argument in -XX:SharedArchiveFile=*.new) : >"${argument#*=}" ;; esac
+                case $argument in -XX:SharedArchiveFile=*.new | -XX:AOTCacheOutput=*) : >"${argument#*=}" ;; esac
             done
             printf '%s\\n' "LC_ALL=${LC_ALL:-}" "$@"
             """;
@@ -415,6 +416,40 @@ class LauncherTest {
         Files.delete(home.resolve("lib/quorate.jars"));
         Files.writeString(home.resolve("jdk/release"), "JAVA_RUNTIME_VERSION=\"17.0.1+2\"\nJAVA_VERSION=\"17.0.1\"\n");
         assertFalse(run(Map.of(), "version").lines().contains(option), "made by another build of Java");
+    }
+
+    @Test
+    @DisplayName(
+            "on Java 25 gives servers the trained cache in place of the archive, unless the user has options for an archive")
+    void cache() throws Exception {
+        Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
+        String cache = "-XX:AOTCache=" + home.resolve("lib/quorate-java-25.0.1.aot");
+        String archive = "-XX:SharedArchiveFile=" + home.resolve("lib/quorate-java-25.0.1.jsa");
+        assertEquals(0, run(Map.of("QUORATE_CDS", "classes"), "training").exitCode());
+        assertEquals(List.of(archive), sharing(run(Map.of(), "server")));
+
+        assertEquals(0, run(Map.of("QUORATE_CDS", "create"), "training").exitCode());
+
+        assertEquals(List.of(cache), sharing(run(Map.of(), "server")));
+        assertEquals(List.of(archive), sharing(run(Map.of(), "version")));
+        assertEquals(List.of(archive), sharing(run(Map.of("JAVA_TOOL_OPTIONS", "-Xshare:off"), "server")));
+    }
+
+    private static List<String> sharing(Ran ran) {
+        return ran.lines().stream()
+                .filter(line -> line.matches("-XX:(AOT|Shared).*"))
+                .toList();
+    }
+
+    @ParameterizedTest(name = "{0} and \"{1}\"")
+    @CsvSource({"2GiB,'',-Xms512m", "2GiB,-Xms100m,-Xms100m", "'','',''"})
+    @DisplayName("starts a server with its whole heap if its memory is known, unless the user says otherwise")
+    void initialHeap(String memory, String options, String initial) throws Exception {
+        Ran ran = run(Map.of("QUORATE_MEMORY", memory, "QUORATE_JAVA_OPTS", options), "server");
+
+        assertEquals(
+                initial,
+                ran.lines().stream().filter(line -> line.startsWith("-Xms")).collect(Collectors.joining()));
     }
 
     @Test
