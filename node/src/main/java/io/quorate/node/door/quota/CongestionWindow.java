@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Keeps the queues of a node short when clients offer more batches than it can replicate. Behind the door all batches are
@@ -17,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * must wait, and its backlog stays with that client. Nothing is refused.
  *
  * <p>As in TCP Vegas, the window follows the delay that queues add to the shortest recent time of an append. So a slow disk or
- * a distant follower does not shrink it. Event loop only.
+ * a distant follower shrinks it for a few seconds at most. Event loop only.
  */
 final class CongestionWindow {
     /** The least window is this part of the node's limit. A smaller one makes the disk's rounds so small that throughput falls. */
@@ -28,8 +29,9 @@ final class CongestionWindow {
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     /** Queues may add this much, and half of the shortest time. */
     private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
+
     /** The shortest time is the lowest mean of this many intervals with appends. */
-    private static final int REMEMBERED_INTERVALS = 50;
+    private static final int REMEMBERED_INTERVALS = 25;
 
     private final EventLoop loop;
     private final long leastWindow;
@@ -47,6 +49,7 @@ final class CongestionWindow {
     // The present interval.
     private long startNanos;
     private long appends;
+    private long appendedBytes;
     private long sumNanos;
     private boolean wasFull;
 
@@ -59,7 +62,10 @@ final class CongestionWindow {
 
     /** The batches of one stream or connection. */
     final class Share {
+        BooleanSupplier hasRoomToWait = () -> true;
         private long own;
+        /** When this client last handed in a batch. */
+        private long lastBatchNanos;
 
         /** Runs {@code takeMessage} when this client may add batches, perhaps at once. It replaces one that still waits. */
         void await(Runnable takeMessage) {
@@ -73,18 +79,25 @@ final class CongestionWindow {
         }
 
         private boolean isUsedUp() {
-            return unanswered >= window && own * active >= window;
+            // Each interval lets one message pass, or a partition without a majority could hold up the client's other
+            // ones.
+            return unanswered >= window
+                    && own * active >= window
+                    && loop.clock().nanoTime() - lastBatchNanos < INTERVAL_NANOS
+                    && hasRoomToWait.getAsBoolean();
         }
 
         long onBatch(int bytes) {
             count(BATCH_BYTES + bytes);
             wasFull |= unanswered >= window;
-            return loop.clock().nanoTime();
+            lastBatchNanos = loop.clock().nanoTime();
+            return lastBatchNanos;
         }
 
-        void onAppended(long sinceNanos) {
+        void onAppended(int bytes, long sinceNanos) {
             long now = loop.clock().nanoTime();
             appends++;
+            appendedBytes += BATCH_BYTES + bytes;
             sumNanos += now - sinceNanos;
             adjustIfDue(now);
         }
@@ -137,25 +150,31 @@ final class CongestionWindow {
         if (now - startNanos < INTERVAL_NANOS) {
             return;
         }
-        // Without any append, the batches wait for partitions that have lost their majority. Those must not hold up the
-        // others.
-        if (appends > 0 && isCongested(sumNanos / appends)) {
-            window = Math.max(leastWindow, window / 2);
-        } else if (wasFull) {
-            window += appends > 0 ? window / 2 : window;
+        if (appends == 0) {
+            // The batches do not wait in a queue, but for partitions that have lost their majority.
+            window += wasFull ? window : 0;
+        } else {
+            adjustTo(sumNanos / appends, (double) appendedBytes / (now - startNanos));
         }
         startNanos = now;
         appends = 0;
+        appendedBytes = 0;
         sumNanos = 0;
         wasFull = unanswered >= window;
     }
 
-    private boolean isCongested(long mean) {
+    private void adjustTo(long mean, double bytesPerNano) {
         if (meanNanos.size() == REMEMBERED_INTERVALS) {
             meanNanos.remove();
         }
         meanNanos.add(mean);
         long shortest = Collections.min(meanNanos);
-        return mean > shortest + shortest / 2 + QUEUE_NANOS;
+        if (mean > shortest + shortest / 2 + QUEUE_NANOS) {
+            // Just less than is under way without any queue. With more, the shortest time would creep up with the
+            // queues.
+            window = Math.max(leastWindow, Math.min(window, (long) (0.9 * bytesPerNano * shortest)));
+        } else if (wasFull) {
+            window += window / 2;
+        }
     }
 }

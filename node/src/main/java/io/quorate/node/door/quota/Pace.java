@@ -2,6 +2,7 @@
 package io.quorate.node.door.quota;
 
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * Delays the next message of a client, for its quota, for the {@link CongestionWindow}, and then for its slice of the event loop. The protocol reads
@@ -41,14 +42,19 @@ public final class Pace {
         pausedBy.ifPresentOrElse(bucket -> bucket.pause(awaitSlice), awaitSlice);
     }
 
+    /** For a protocol that keeps the messages of a waiting client in memory. Without room, the window lets them pass. */
+    public void waitOnlyWhile(BooleanSupplier hasRoom) {
+        share.hasRoomToWait = hasRoom;
+    }
+
     /** Counts a batch that goes to its partition, until {@link #onAnswered}. Returns the time for {@link #onAppended}. */
     public long onBatch(int bytes) {
         return share.onBatch(bytes);
     }
 
     /** The batch is committed, and is no duplicate. */
-    public void onAppended(long sinceNanos) {
-        share.onAppended(sinceNanos);
+    public void onAppended(int bytes, long sinceNanos) {
+        share.onAppended(bytes, sinceNanos);
     }
 
     public void onAnswered(int bytes) {

@@ -422,7 +422,7 @@ public final class AppendSession {
         public void onCommitted(long baseOffset, long generation, boolean duplicate) {
             onAnswered();
             if (!duplicate) {
-                pace.onAppended(sinceNanos);
+                pace.onAppended(sizeBytes, sinceNanos);
             }
             if (trace != null) {
                 trace.onAppended(baseOffset, recordCount, generation, duplicate);

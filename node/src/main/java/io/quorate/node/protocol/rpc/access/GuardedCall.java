@@ -23,6 +23,7 @@ import io.quorate.node.protocol.rpc.CurrentCall;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.guard.RequestGuard;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,7 @@ final class GuardedCall<Q, P> extends SimpleForwardingServerCall<Q, P> implement
 
     private final HeldEvents events = new HeldEvents();
     private final Runnable takeMessages = this::takeMessages;
+    private final BooleanSupplier hasRoomToWait = RequestGuard.roomToWait();
     private Context context = Context.current();
     private Listener<Q> service = new Listener<>() {};
 
@@ -90,6 +92,7 @@ final class GuardedCall<Q, P> extends SimpleForwardingServerCall<Q, P> implement
             admitted.close();
         } else {
             caller = admitted;
+            admitted.pace().waitOnlyWhile(hasRoomToWait);
             context = CurrentCall.with(context, admitted);
             inContext(() -> events.resumeWith(() -> service = startService.get()));
         }

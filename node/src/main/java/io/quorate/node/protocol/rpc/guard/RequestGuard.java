@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * Stands between the sockets of one port and its services, and parses their requests within limits. gRPC would parse a
@@ -93,6 +94,12 @@ public final class RequestGuard {
     public static long requestHeapBytes() {
         UnfinishedRequests.Upload upload = UnfinishedRequests.upload();
         return upload == null ? 0 : upload.parsedBytes;
+    }
+
+    /** Tells at any time whether the port has room for the requests of the current call to wait unread. */
+    public static BooleanSupplier roomToWait() {
+        UnfinishedRequests.Upload upload = UnfinishedRequests.upload();
+        return upload == null ? () -> true : upload::hasRoomToWait;
     }
 
     /** Whether an I/O loop has verified this batch of the request that the service is getting. Ask once. */

@@ -205,6 +205,13 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
             }
         }
 
+        /** Whether the port can keep more of this stream without a risk that it must end one. */
+        boolean hasRoomToWait() {
+            synchronized (UnfinishedRequests.this) {
+                return usedBytes < limitBytes / 2;
+            }
+        }
+
         /** Stops counting the message that is parsed now. Returns its size on the wire. */
         long release() {
             long released = messageBytes;

@@ -92,6 +92,37 @@ class OverloadTest {
     }
 
     @Test
+    @DisplayName("serves the other partitions of such a client also while a heavy client keeps the window small")
+    void stuckBesideHeavy() {
+        Client client = new Client();
+        for (int i = 0; i < AppendSession.MAX_UNANSWERED_BATCHES; i++) {
+            client.offer(WITHOUT_MAJORITY);
+        }
+        loop.pass(Duration.ofSeconds(1));
+        new Client().flood();
+        loop.pass(Duration.ofSeconds(5));
+
+        client.offer(0);
+        client.offer(0);
+        loop.pass(Duration.ofSeconds(1));
+
+        assertEquals(2, client.committed);
+    }
+
+    @Test
+    @DisplayName(
+            "reads on when the port has no room for the messages of a waiting client, which it would otherwise end")
+    void noRoomToWait() {
+        Client heavy = new Client();
+        heavy.caller.pace().waitOnlyWhile(() -> heavy.unread.size() < HEAVY_IN_FLIGHT / 2);
+
+        heavy.flood();
+        loop.runAll();
+
+        assertEquals(HEAVY_IN_FLIGHT / 2 - 1, heavy.unread.size());
+    }
+
+    @Test
     @DisplayName("takes nothing more from a waiting client that has gone")
     void gone() {
         Client heavy = new Client();
