@@ -18,6 +18,7 @@
       <excludes>
         <!-- Class archives fit only the Java and the directory that they were made with. -->
         <exclude>*.jsa*</exclude>
+        <exclude>*.aot*</exclude>
       </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

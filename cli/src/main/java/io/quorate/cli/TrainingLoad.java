@@ -12,6 +12,7 @@ import io.quorate.wire.tls.CertificateAuthority;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
@@ -80,7 +81,7 @@ final class TrainingLoad {
     /** Asks a node about all partitions. It refuses those that it does not lead, as it would after a failover. */
     private static void speakKafka(int port) {
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-            socket.connect(new InetSocketAddress(LoopbackPorts.HOST, port));
+            socket.connect(new InetSocketAddress(InetAddress.getAllByName(LoopbackPorts.HOST)[0], port));
             socket.setSoTimeout(KAFKA_TIMEOUT_MILLIS);
             socket.setTcpNoDelay(true);
             for (int round = 0; round < KAFKA_ROUNDS; round++) {

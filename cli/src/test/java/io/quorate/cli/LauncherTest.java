@@ -10,7 +10,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -420,7 +422,7 @@ class LauncherTest {
 
     @Test
     @DisplayName(
-            "on Java 25 gives servers the trained cache in place of the archive, unless the user has options for an archive")
+            "on Java 25 gives servers the trained cache in place of the archive, unless an option or a newer jar forbids it")
     void cache() throws Exception {
         Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
         String cache = "-XX:AOTCache=" + home.resolve("lib/quorate-java-25.0.1.aot");
@@ -433,6 +435,11 @@ class LauncherTest {
         assertEquals(List.of(cache), sharing(run(Map.of(), "server")));
         assertEquals(List.of(archive), sharing(run(Map.of(), "version")));
         assertEquals(List.of(archive), sharing(run(Map.of("JAVA_TOOL_OPTIONS", "-Xshare:off"), "server")));
+        assertEquals(
+                List.of("-XX:AOTCache=own"), sharing(run(Map.of("QUORATE_JAVA_OPTS", "-XX:AOTCache=own"), "server")));
+        Files.setLastModifiedTime(
+                home.resolve("lib/quorate-cli.jar"), FileTime.from(Instant.now().plusSeconds(60)));
+        assertEquals(List.of(archive), sharing(run(Map.of(), "server")), "a jar has changed");
     }
 
     private static List<String> sharing(Ran ran) {
