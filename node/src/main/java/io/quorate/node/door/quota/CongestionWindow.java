@@ -5,8 +5,10 @@ import io.quorate.node.seam.EventLoop;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
@@ -20,7 +22,7 @@ import java.util.function.BooleanSupplier;
  * <p>As in TCP Vegas, the window follows the delay that queues add to the shortest recent time of an append. So a slow disk or
  * a distant follower shrinks it for a few seconds at most. Event loop only.
  */
-final class CongestionWindow {
+public final class CongestionWindow {
     /** The least window is this part of the node's limit. A smaller one makes the disk's rounds so small that throughput falls. */
     private static final int LEAST_PART = 128;
     /** A batch takes work however small it is. */
@@ -63,13 +65,13 @@ final class CongestionWindow {
     /** The batches of one stream or connection. */
     final class Share {
         BooleanSupplier hasRoomToWait = () -> true;
+        private final Set<Session> sessions = new LinkedHashSet<>();
         private long own;
-        /** When this client last handed in a batch. */
         private long lastBatchNanos;
 
         /** Runs {@code takeMessage} when this client may add batches, perhaps at once. It replaces one that still waits. */
         void await(Runnable takeMessage) {
-            if (isUsedUp()) {
+            if (mustWait()) {
                 waiting.put(this, takeMessage);
                 startTimer();
             } else {
@@ -78,43 +80,30 @@ final class CongestionWindow {
             }
         }
 
-        private boolean isUsedUp() {
-            // Each interval lets one message pass, or a partition without a majority could hold up the client's other
-            // ones.
+        /**
+         * Partitions without a majority must not hold up the client's other ones. So its fullest session does not count,
+         * and each interval lets one message pass.
+         */
+        private boolean mustWait() {
             return unanswered >= window
                     && own * active >= window
+                    && (own - fullestOfSeveral()) * active >= window
                     && loop.clock().nanoTime() - lastBatchNanos < INTERVAL_NANOS
                     && hasRoomToWait.getAsBoolean();
         }
 
-        long onBatch(int bytes) {
-            count(BATCH_BYTES + bytes);
-            wasFull |= unanswered >= window;
-            lastBatchNanos = loop.clock().nanoTime();
-            return lastBatchNanos;
-        }
-
-        void onAppended(int bytes, long sinceNanos) {
-            long now = loop.clock().nanoTime();
-            appends++;
-            appendedBytes += BATCH_BYTES + bytes;
-            sumNanos += now - sinceNanos;
-            adjustIfDue(now);
-        }
-
-        void onAnswered(int bytes) {
-            count(-BATCH_BYTES - bytes);
-            if (!waiting.isEmpty() && !releaseDue) {
-                // The partition that gives this answer cannot take a batch now.
-                releaseDue = true;
-                loop.execute(CongestionWindow.this::release);
+        private long fullestOfSeveral() {
+            long fullest = 0;
+            for (Session session : sessions) {
+                fullest = Math.max(fullest, session.bytes);
             }
+            return sessions.size() > 1 ? fullest : 0;
         }
 
-        private void count(int bytes) {
-            active += Long.signum(own + bytes) - Long.signum(own);
-            own += bytes;
-            unanswered += bytes;
+        Session openSession() {
+            Session session = new Session(this);
+            sessions.add(session);
+            return session;
         }
 
         void close() {
@@ -122,10 +111,58 @@ final class CongestionWindow {
         }
     }
 
+    /** The batches of one client for one partition. */
+    public final class Session {
+        private final Share share;
+        private long bytes;
+
+        private Session(Share share) {
+            this.share = share;
+        }
+
+        /** Counts a batch that goes to the partition, until {@link #onAnswered}. Returns the time for {@link #onAppended}. */
+        public long onBatch(int size) {
+            count(BATCH_BYTES + size);
+            wasFull |= unanswered >= window;
+            share.lastBatchNanos = loop.clock().nanoTime();
+            return share.lastBatchNanos;
+        }
+
+        /** The batch is committed, and is no duplicate. */
+        public void onAppended(int size, long sinceNanos) {
+            long now = loop.clock().nanoTime();
+            appends++;
+            appendedBytes += BATCH_BYTES + size;
+            sumNanos += now - sinceNanos;
+            adjustIfDue(now);
+        }
+
+        public void onAnswered(int size) {
+            count(-BATCH_BYTES - size);
+            if (!waiting.isEmpty() && !releaseDue) {
+                // The partition that gives this answer cannot take a batch now.
+                releaseDue = true;
+                loop.execute(CongestionWindow.this::release);
+            }
+        }
+
+        private void count(int more) {
+            active += Long.signum(share.own + more) - Long.signum(share.own);
+            bytes += more;
+            share.own += more;
+            unanswered += more;
+        }
+
+        /** Its batches under way still get their answers. */
+        public void close() {
+            share.sessions.remove(this);
+        }
+    }
+
     private void release() {
         releaseDue = false;
         for (Share share : List.copyOf(waiting.keySet())) {
-            Runnable takeMessage = share.isUsedUp() ? null : waiting.remove(share);
+            Runnable takeMessage = share.mustWait() ? null : waiting.remove(share);
             if (takeMessage != null) {
                 takeMessage.run();
             }

@@ -47,18 +47,9 @@ public final class Pace {
         share.hasRoomToWait = hasRoom;
     }
 
-    /** Counts a batch that goes to its partition, until {@link #onAnswered}. Returns the time for {@link #onAppended}. */
-    public long onBatch(int bytes) {
-        return share.onBatch(bytes);
-    }
-
-    /** The batch is committed, and is no duplicate. */
-    public void onAppended(int bytes, long sinceNanos) {
-        share.onAppended(bytes, sinceNanos);
-    }
-
-    public void onAnswered(int bytes) {
-        share.onAnswered(bytes);
+    /** Returns the count for the batches of one partition. Close it when their session ends. */
+    public CongestionWindow.Session openSession() {
+        return share.openSession();
     }
 
     /** Runs the work on a message, and counts its time. */

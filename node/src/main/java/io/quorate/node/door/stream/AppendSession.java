@@ -19,7 +19,7 @@ import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Caller;
 import io.quorate.node.door.access.Permit;
 import io.quorate.node.door.access.Right;
-import io.quorate.node.door.quota.Pace;
+import io.quorate.node.door.quota.CongestionWindow;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
@@ -82,7 +82,7 @@ public final class AppendSession {
 
     private final Streams streams;
     private final Tenant tenant;
-    private final Pace pace;
+    private final CongestionWindow.Session window;
     private final Permit permit;
     private final TopicPartition partition;
     // Both are null outside of transactions.
@@ -127,7 +127,7 @@ public final class AppendSession {
             Outlet outlet) {
         this.streams = streams;
         this.tenant = caller.tenant();
-        this.pace = caller.pace();
+        this.window = caller.pace().openSession();
         this.permit = new Permit(caller, this::drainThenRefuse, () -> unansweredBatches + unsentResults > 0);
         this.partition = partition;
         this.transaction = transaction;
@@ -372,6 +372,7 @@ public final class AppendSession {
         }
         state = State.ENDED;
         releaseLane.run();
+        window.close();
         permit.release();
         if (transactionPermit != null) {
             transactionPermit.release();
@@ -400,7 +401,7 @@ public final class AppendSession {
             Optional<BatchHeader> header = IncomingBatch.headerOf(batch);
             this.requestId = requestId;
             this.sizeBytes = batch.size();
-            this.sinceNanos = pace.onBatch(sizeBytes);
+            this.sinceNanos = window.onBatch(sizeBytes);
             this.recordCount = header.isPresent() ? header.get().recordCount() : 0;
             this.idempotent = header.isPresent() && header.get().producerId() != 0;
             this.trace = trace;
@@ -422,7 +423,7 @@ public final class AppendSession {
         public void onCommitted(long baseOffset, long generation, boolean duplicate) {
             onAnswered();
             if (!duplicate) {
-                pace.onAppended(sizeBytes, sinceNanos);
+                window.onAppended(sizeBytes, sinceNanos);
             }
             if (trace != null) {
                 trace.onAppended(baseOffset, recordCount, generation, duplicate);
@@ -444,7 +445,7 @@ public final class AppendSession {
 
         private void onAnswered() {
             tenant.onAnswered(sizeBytes);
-            pace.onAnswered(sizeBytes);
+            window.onAnswered(sizeBytes);
             unansweredBatches--;
             unansweredBytes -= sizeBytes;
             unrepeatableBatches -= idempotent ? 0 : 1;

@@ -38,7 +38,8 @@ class OverloadTest {
     private static final long MILLI = Duration.ofMillis(1).toNanos();
     private static final int HEAVY_IN_FLIGHT = 1_000;
     private static final int PARTITIONS = 10;
-    private static final int WITHOUT_MAJORITY = PARTITIONS;
+    /** These follow the healthy partitions. */
+    private static final int WITHOUT_MAJORITY = 2;
 
     private final TimedLoop loop = new TimedLoop();
     private final NodeWithQueue node = new NodeWithQueue();
@@ -78,12 +79,10 @@ class OverloadTest {
     }
 
     @Test
-    @DisplayName("holds up a client for less than a second when one of its partitions has lost its majority")
-    void stuckPartition() {
+    @DisplayName("holds up a client for less than a second when several of its partitions have lost their majority")
+    void stuckPartitions() {
         Client client = new Client();
-        for (int i = 0; i < AppendSession.MAX_UNANSWERED_BATCHES; i++) {
-            client.offer(WITHOUT_MAJORITY);
-        }
+        client.offerToStuckPartitions();
         client.offer(0);
 
         loop.pass(Duration.ofSeconds(1));
@@ -95,9 +94,7 @@ class OverloadTest {
     @DisplayName("serves the other partitions of such a client also while a heavy client keeps the window small")
     void stuckBesideHeavy() {
         Client client = new Client();
-        for (int i = 0; i < AppendSession.MAX_UNANSWERED_BATCHES; i++) {
-            client.offer(WITHOUT_MAJORITY);
-        }
+        client.offerToStuckPartitions();
         loop.pass(Duration.ofSeconds(1));
         new Client().flood();
         loop.pass(Duration.ofSeconds(5));
@@ -159,7 +156,7 @@ class OverloadTest {
                     this,
                     login -> login.ifOkOrElse(admitted -> caller = admitted, this::end));
             loop.runAll();
-            for (int partition = 0; partition <= WITHOUT_MAJORITY; partition++) {
+            for (int partition = 0; partition < PARTITIONS + WITHOUT_MAJORITY; partition++) {
                 sessions.add(door.openAppend(
                         caller, new TopicPartition("t", partition), OptionalLong.empty(), new Outlet(partition)));
             }
@@ -169,6 +166,12 @@ class OverloadTest {
             isFlooding = true;
             for (int i = 0; i < HEAVY_IN_FLIGHT; i++) {
                 offer(i % PARTITIONS);
+            }
+        }
+
+        void offerToStuckPartitions() {
+            for (int i = 0; i < AppendSession.MAX_UNANSWERED_BATCHES; i++) {
+                offer(PARTITIONS + i % WITHOUT_MAJORITY);
             }
         }
 
@@ -233,7 +236,7 @@ class OverloadTest {
     private final class NodeWithQueue extends FakeNodeApi {
         @Override
         public Result<AppendTarget> openAppend(TopicPartition partition, OptionalLong generation) {
-            return new Result.Ok<>(new Target(partition.partition() != WITHOUT_MAJORITY));
+            return new Result.Ok<>(new Target(partition.partition() < PARTITIONS));
         }
     }
 
