@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The archive is in SeaweedFS, or with {@code -Ddisaster.store=MINIO} in MinIO. */
-@Tag("archive")
+@Tag("scenarios")
 @DisplayName("A cluster that loses all nodes and disks under load, and is restored from its archive")
 class DisasterTest {
     private static final S3Store.Kind STORE = S3Store.Kind.valueOf(System.getProperty("disaster.store", "SEAWEEDFS"));
