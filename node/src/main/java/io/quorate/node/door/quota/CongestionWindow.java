@@ -207,8 +207,8 @@ public final class CongestionWindow {
         meanNanos.add(mean);
         long shortest = Collections.min(meanNanos);
         if (mean > shortest + shortest / 2 + QUEUE_NANOS) {
-            // Just less than is under way without any queue. With more, the shortest time would creep up with the
-            // queues.
+            // This is a little less than the node has under way without any queue. With more, the queues would never
+            // empty, and the shortest time would creep up.
             window = Math.max(leastWindow, Math.min(window, (long) (0.9 * bytesPerNano * shortest)));
         } else if (wasFull) {
             window += window / 2;

@@ -5,8 +5,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Delays the next message of a client, for its quota, for the {@link CongestionWindow}, and then for its slice of the event loop. The protocol reads
- * nothing meanwhile, so its flow control holds back the client. Event loop only.
+ * Delays the next message of a client, for its quota, for the {@link CongestionWindow}, and then for its slice of the
+ * event loop. The protocol reads nothing meanwhile, so its flow control holds back the client. Event loop only.
  */
 public final class Pace {
     private final Tenant tenant;

@@ -26,7 +26,8 @@ import java.util.function.LongFunction;
  * A stream that carries numbered lanes. It keeps the lanes, sends their items of one turn in one response, and gives one
  * sign of life for all of them. Event loop only.
  *
- * <p>No lane can stop the stream from taking requests. Only a client that does not read its responses can.
+ * <p>No single lane can stop the stream from taking requests. The caller's pace can, and a client that does not read its
+ * responses.
  *
  * @param <Q> a request
  * @param <P> a response

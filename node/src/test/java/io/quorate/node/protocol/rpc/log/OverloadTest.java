@@ -120,6 +120,20 @@ class OverloadTest {
     }
 
     @Test
+    @DisplayName("holds back a heavy client that has only one session left")
+    void onlySession() {
+        Client heavy = new Client();
+        heavy.sessions.stream().skip(1).forEach(AppendSession::cancel);
+
+        for (int i = 0; i < 100; i++) {
+            heavy.offer(0);
+        }
+        loop.runAll();
+
+        assertTrue(heavy.unread.size() > 50, heavy.unread.size() + " batches wait");
+    }
+
+    @Test
     @DisplayName("takes nothing more from a waiting client that has gone")
     void gone() {
         Client heavy = new Client();
@@ -140,7 +154,7 @@ class OverloadTest {
         private record Offer(int partition, long nanos) {}
 
         final List<Offer> unread = new ArrayList<>();
-        private final List<AppendSession> sessions = new ArrayList<>();
+        final List<AppendSession> sessions = new ArrayList<>();
         Caller caller;
         boolean isFlooding;
         long committed;
