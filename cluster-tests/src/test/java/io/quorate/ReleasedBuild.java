@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -35,6 +36,14 @@ public enum ReleasedBuild {
                 Files.isExecutable(directory.resolve("bin").resolve("quorate")),
                 "there is no distribution in " + directory + "; .ci/released makes it, once");
         return directory;
+    }
+
+    /** Like the other processes of tests, those of this command end before the optimising compiler pays off. */
+    public List<String> launcher() {
+        return List.of(
+                "env",
+                "QUORATE_JAVA_OPTS=-XX:TieredStopAtLevel=1",
+                directory().resolve("bin").resolve("quorate").toString());
     }
 
     private static Path cache() {

@@ -44,10 +44,7 @@ class TransactionsUpgradeLiveTest {
     @DisplayName(
             "refuses transactions with the reason, serves them after the last node, and shows a released reader no hole")
     void transactions(@TempDir Path directory) {
-        List<String> released = List.of(
-                "env",
-                "QUORATE_JAVA_OPTS=-XX:TieredStopAtLevel=1",
-                ReleasedBuild.THIRD.directory().resolve("bin/quorate").toString());
+        List<String> released = ReleasedBuild.THIRD.launcher();
         try (LiveCluster cluster = LiveCluster.start(directory, 3, Map.of(), released);
                 QuorateClient quorate = cluster.connect()) {
             quorate.admin().createTopic(TOPIC, 1, 3);

@@ -87,14 +87,6 @@ class UpgradeLiveTest {
     private LiveCluster cluster;
     private QuorateClient client;
 
-    /** Like the other processes of tests, these end before the optimising compiler pays off. */
-    private static List<String> launcherOf(ReleasedBuild release) {
-        return List.of(
-                "env",
-                "QUORATE_JAVA_OPTS=-XX:TieredStopAtLevel=1",
-                release.directory().resolve("bin").resolve("quorate").toString());
-    }
-
     private String run(List<String> with, String... verb) {
         List<String> patient = new ArrayList<>(List.of(verb));
         patient.addAll(List.of("--timeout", "60s"));
@@ -235,7 +227,7 @@ class UpgradeLiveTest {
     @EnumSource(ReleasedBuild.class)
     @DisplayName("whose nodes were all killed opens whole with this build")
     void killed(ReleasedBuild release) throws Exception {
-        released = launcherOf(release);
+        released = release.launcher();
         boolean hasGroupsAndUsers = release.featureLevel() >= 1;
         try (LiveCluster started = LiveCluster.start(directory, 3, SMALL_SEGMENTS, released);
                 QuorateClient connected = started.connect()) {
@@ -267,7 +259,7 @@ class UpgradeLiveTest {
     @DisplayName(
             "keeps every record of a topic with the policy compact after the upgrade, until compaction is switched on")
     void compactPolicy() throws Exception {
-        released = launcherOf(ReleasedBuild.THIRD);
+        released = ReleasedBuild.THIRD.launcher();
         try (LiveCluster started = LiveCluster.start(directory, 1, SMALL_SEGMENTS, released);
                 QuorateClient connected = started.connect()) {
             cluster = started;
@@ -327,7 +319,7 @@ class UpgradeLiveTest {
     @EnumSource(ReleasedBuild.class)
     @DisplayName("is upgraded node by node under load, also after a step back, and keeps all it has acknowledged")
     void upgrade(ReleasedBuild release) throws Exception {
-        released = launcherOf(release);
+        released = release.launcher();
         boolean isFirst = release == ReleasedBuild.FIRST;
         try (LiveCluster started = LiveCluster.start(directory, 3, SMALL_SEGMENTS, released);
                 QuorateClient connected = started.connect()) {
