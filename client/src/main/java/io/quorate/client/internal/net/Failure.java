@@ -235,6 +235,10 @@ public record Failure(
 
     /** The description and its causes: gRPC itself only says "io exception". */
     private static String describe(Status status) {
+        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            // gRPC's own text lists the states of its channel.
+            return "no answer in time";
+        }
         StringBuilder text = new StringBuilder();
         text.append(status.getDescription() == null ? status.getCode().name() : status.getDescription());
         Throwable cause = status.getCause();

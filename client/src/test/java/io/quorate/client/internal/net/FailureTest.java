@@ -48,6 +48,15 @@ class FailureTest {
     }
 
     @Test
+    @DisplayName("that comes from the client's own deadline does not show gRPC's internals")
+    void deadline() {
+        Status late = Status.DEADLINE_EXCEEDED.withDescription(
+                "CallOptions deadline exceeded after 1.9s. [connecting_and_lb_delay=2000421233ns, was_still_waiting]");
+
+        assertEquals("no answer in time", Failure.of(late, null).message());
+    }
+
+    @Test
     @DisplayName("with damaged details counts as a transport failure")
     void damagedDetails() {
         Metadata trailers = new Metadata();
