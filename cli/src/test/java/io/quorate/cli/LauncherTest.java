@@ -427,24 +427,27 @@ class LauncherTest {
         Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
         String cache = "-XX:AOTCache=" + home.resolve("lib/quorate-java-25.0.1.aot");
         String archive = "-XX:SharedArchiveFile=" + home.resolve("lib/quorate-java-25.0.1.jsa");
+        String outdated = "-Dquorate.aot=outdated";
         assertEquals(0, run(Map.of("QUORATE_CDS", "classes"), "training").exitCode());
         assertEquals(List.of(archive), sharing(run(Map.of(), "server")));
 
         assertEquals(0, run(Map.of("QUORATE_CDS", "create"), "training").exitCode());
 
-        assertEquals(List.of(cache), sharing(run(Map.of(), "server")));
+        assertEquals(List.of(cache, "-Dquorate.aot=given"), sharing(run(Map.of(), "server")));
         assertEquals(List.of(archive), sharing(run(Map.of(), "version")));
         assertEquals(List.of(archive), sharing(run(Map.of("JAVA_TOOL_OPTIONS", "-Xshare:off"), "server")));
         assertEquals(
                 List.of("-XX:AOTCache=own"), sharing(run(Map.of("QUORATE_JAVA_OPTS", "-XX:AOTCache=own"), "server")));
         Files.setLastModifiedTime(
                 home.resolve("lib/quorate-cli.jar"), FileTime.from(Instant.now().plusSeconds(60)));
-        assertEquals(List.of(archive), sharing(run(Map.of(), "server")), "a jar has changed");
+        assertEquals(List.of(archive, outdated), sharing(run(Map.of(), "server")), "a jar has changed");
+        Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.2\"\n");
+        assertEquals(List.of(outdated), sharing(run(Map.of(), "server")), "Java was updated");
     }
 
     private static List<String> sharing(Ran ran) {
         return ran.lines().stream()
-                .filter(line -> line.matches("-XX:(AOT|Shared).*"))
+                .filter(line -> line.matches("-XX:(AOT|Shared).*|-Dquorate.aot=.*"))
                 .toList();
     }
 

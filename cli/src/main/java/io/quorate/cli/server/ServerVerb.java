@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -125,6 +126,19 @@ public final class ServerVerb extends Verb {
                 memory.describe(config),
                 System.getProperty("quorate.memory.collector"));
         memory.warnings(config).forEach(log::warn);
+        if (hasLostCache(System.getProperties())) {
+            log.warn("Java's cache is outdated or damaged, so this node warms up slower: "
+                    + "run QUORATE_CDS=create quorate training");
+        }
+    }
+
+    /** The launcher knows an outdated cache. Java drops a damaged one without a word, and then shares no classes. */
+    static boolean hasLostCache(Properties system) {
+        return switch (system.getProperty("quorate.aot", "")) {
+            case "outdated" -> true;
+            case "given" -> !system.getProperty("java.vm.info", "").contains("sharing");
+            default -> false;
+        };
     }
 
     private LogFormat logFormat() {
