@@ -71,8 +71,20 @@ class MixedFailoverLiveTest {
             cluster.awaitLeader(client, topic, led.partition(), led.generation() + 1);
             load.awaitProgress("without node " + id, RATE / 10);
             cure.run();
+            awaitCaughtUp(cluster.node(id), topic, led);
             load.finish();
             load.verify(led.partition());
         }
+    }
+
+    /** Otherwise the next fault would take the majority. */
+    private void awaitCaughtUp(LiveCluster.Node node, String topic, PartitionInfo partition) {
+        long acknowledged = client.admin().tail(topic, partition.partition()).highWatermark();
+        Await.until(
+                "node " + node.id() + " has caught up",
+                Await.HANG,
+                () -> client.admin().describeCluster(node.clientAddress()).localGroups().stream()
+                        .anyMatch(group ->
+                                group.groupId() == partition.groupId() && group.highWatermark() >= acknowledged));
     }
 }

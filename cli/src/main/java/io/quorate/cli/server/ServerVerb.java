@@ -127,8 +127,8 @@ public final class ServerVerb extends Verb {
                 System.getProperty("quorate.memory.collector"));
         memory.warnings(config).forEach(log::warn);
         if (hasLostCache(System.getProperties())) {
-            log.warn("Java's cache is outdated or damaged, so this node warms up slower: "
-                    + "run QUORATE_CDS=create quorate training");
+            log.warn("Java cannot use its cache, so this node warms up slower; "
+                    + "if it is outdated or damaged, run QUORATE_CDS=create quorate training");
         }
     }
 
