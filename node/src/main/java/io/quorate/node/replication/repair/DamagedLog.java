@@ -40,16 +40,16 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
 
     /** Fills the damage. If the peer has marked entries as lost, they are lost here too: this copy is damaged. */
     void putBack(List<LogEntry> entries) {
-        if (entries.stream().anyMatch(this::mayBeMarker)) {
+        if (entries.stream().anyMatch(LossMarker::isOne) || mayBeMarker(entries.get(0))) {
             store.replaceLost(entries);
         } else {
             store.repair(entries);
         }
     }
 
-    /** In a log of commands, the marker is an empty entry. */
-    private boolean mayBeMarker(LogEntry entry) {
-        return LossMarker.isOne(entry) || !InternalTopic.holdsRecords(name.topic()) && entry.type() == EntryType.NO_OP;
+    /** The marker for a lost command is an empty entry. Only the first entry is compared with the header that is left. */
+    private boolean mayBeMarker(LogEntry first) {
+        return first.type() == EntryType.NO_OP;
     }
 
     /** Fills the first part of the damage; see {@link LogStore#repairPart}. */
