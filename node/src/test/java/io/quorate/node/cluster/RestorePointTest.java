@@ -13,6 +13,7 @@ import io.quorate.node.api.GroupApi;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TransactionApi;
+import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.coordinator.state.Group;
 import io.quorate.node.cluster.coordinator.state.GroupStateMachine;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
@@ -220,6 +221,38 @@ class RestorePointTest {
         RestorePoint point = RestorePoint.find(folder(), OptionalLong.empty(), RestorePoint.Workers.ONE);
 
         assertEquals(120, cutsOf(point, "left").findFirst().orElseThrow().nextOffset());
+    }
+
+    @Test
+    @DisplayName("can fall back to the receipt before the last, although that is older than the time that is kept")
+    void receiptBeforeStall() {
+        VirtualNode lone = cluster.node(cluster.create("lone", 1, 1, 0)
+                .value()
+                .partitions()
+                .get(0)
+                .replicas()
+                .get(0));
+        writeSpaced(10);
+        archived.awaitReceipt();
+        lone.kill();
+        cluster.leader(left);
+        for (int i = 1; i < 12; i++) {
+            writeSpaced(10);
+            cluster.trim(left, 10L * i).value();
+            cluster.run(ArchivedCluster.KEEP_MILLIS / 4);
+        }
+        long expiredMillis = cluster.currentTimeMillis() - ArchivedCluster.KEEP_MILLIS;
+        lone.start();
+        cluster.poll("a receipt", () -> folder().untilMillis() > expiredMillis);
+        lone.kill();
+        List<Receipt> receipts = folder().receipts();
+        long beforeLastMillis = receipts.get(receipts.size() - 2).untilMillis();
+        assertTrue(beforeLastMillis < expiredMillis);
+
+        cluster.run(ArchivedCluster.KEEP_MILLIS);
+
+        assertEquals(
+                beforeLastMillis, at(folder(), beforeLastMillis).millis(), "the objects of that time are still there");
     }
 
     @Test

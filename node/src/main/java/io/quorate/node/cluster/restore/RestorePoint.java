@@ -8,6 +8,7 @@ import io.quorate.node.api.TransactionApi;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
@@ -47,9 +48,6 @@ public final class RestorePoint {
 
         <T> void forEach(List<T> all, Consumer<T> work);
     }
-
-    /** Without a time, this many receipts are tried. */
-    private static final int LAST_RECEIPTS = 3;
 
     /** Follows the registry past its cut, to learn the groups that are created there. */
     private static final class Groups implements LogCut.Reader {
@@ -199,7 +197,7 @@ public final class RestorePoint {
             try {
                 return new RestorePoint(folder, millis, any -> true, List.of(), workers);
             } catch (Causes.Lacking lacking) {
-                if (atMillis.isPresent() || back == Math.min(last, LAST_RECEIPTS - 1)) {
+                if (atMillis.isPresent() || back == Math.min(last, ArchiveSetup.LAST_RECEIPTS - 1)) {
                     throw torn(millis, lacking);
                 }
             }

@@ -12,8 +12,11 @@ import io.quorate.node.replication.disk.Turns;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Prng;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +51,9 @@ public final class Archive {
 
     /** By group id. */
     private final Map<Long, Archiver> archivers = new TreeMap<>();
+
+    /** The times of the last receipts that this node has seen, the newest last. One that it has missed only delays deletions. */
+    private final Deque<Long> receiptMillis = new ArrayDeque<>(Collections.nCopies(ArchiveSetup.LAST_RECEIPTS, 0L));
 
     /** For all groups, so that it also rises if a leader gets a second archiver. */
     private long steps;
@@ -85,9 +91,19 @@ public final class Archive {
         return folder.getAsLong();
     }
 
-    /** No restore needs the state from before this time. While receipts stall, the last one is all that can be restored. */
+    /** No restore needs the state from before this time. While receipts stall, the last ones are all that can be restored. */
     public long expiredBefore() {
-        return setup.expiredBefore(Math.min(time.earliestMillis(), archivedUntil.getAsLong() + setup.keepMillis()));
+        noteReceipt();
+        long neededMillis = Collections.min(receiptMillis);
+        return setup.expiredBefore(Math.min(time.earliestMillis(), neededMillis + setup.keepMillis()));
+    }
+
+    private void noteReceipt() {
+        long untilMillis = archivedUntil.getAsLong();
+        if (untilMillis != receiptMillis.getLast()) {
+            receiptMillis.removeFirst();
+            receiptMillis.addLast(untilMillis);
+        }
     }
 
     int packBytes() {
@@ -121,6 +137,7 @@ public final class Archive {
 
     /** Begins the rounds that are asked for, and returns the newest one that each of their groups has finished. */
     public List<Vouch> vouch(List<Vouch> wanted) {
+        noteReceipt();
         List<Vouch> finished = new ArrayList<>();
         int barriers = 0;
         for (Vouch asked : wanted) {

@@ -19,6 +19,9 @@ public record ArchiveSetup(Bucket bucket, Executor uploads, Executor reads, long
     /** Objects are deleted about this often within the time for which they are kept. */
     private static final int DELETIONS = 32;
 
+    /** A restore without a time tries this many receipts, because the last ones may have only a part of a transaction. */
+    public static final int LAST_RECEIPTS = 3;
+
     public long deletionMillis() {
         return keepMillis / DELETIONS;
     }
