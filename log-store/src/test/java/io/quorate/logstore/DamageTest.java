@@ -295,6 +295,25 @@ class DamageTest {
     }
 
     @Test
+    @DisplayName("takes no substitute for a change of members whose header is intact")
+    void refusesSubstituteForMembers() {
+        LogEntry members = new LogEntry(new EntryId(5, 1), EntryType.MEMBERSHIP, 0, 0, 0, Payload.utf8("members"));
+        TamperableDisk disk = DISKS.in(place);
+        LogStore store = write(disk, List.of(members, noOp(2)));
+        disk.corrupt(DIRECTORY.resolve(Segment.fileName(1)), SegmentHeader.BYTES + FrameFormat.HEADER_BYTES, 1);
+        assertThrows(CorruptLogException.class, () -> store.read(1, 1, 100));
+
+        assertThrows(IllegalArgumentException.class, () -> store.replaceLost(List.of(noOp(1))));
+
+        store.replaceLost(List.of(members));
+        assertEquals(List.of(members), store.read(1, 1, 100));
+    }
+
+    private static LogEntry noOp(long index) {
+        return new LogEntry(new EntryId(5, index), EntryType.NO_OP, 0, 0, 0, Payload.EMPTY);
+    }
+
+    @Test
     @DisplayName("with damage in two places has the earlier one repaired first, even if it was found later")
     void repairsSeveralPlaces() {
         List<LogEntry> entries = Logs.entries(EntryId.NONE, 0, 5, 30, 60);

@@ -24,6 +24,7 @@ import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.DiskFile;
 import io.quorate.logstore.io.DurableFile;
 import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -125,7 +126,7 @@ public record Repair(
         BEFORE,
         /** Also the entries after the damage. The first new entry must match its old header, if that is intact. */
         BEHIND,
-        /** Like {@link #BEHIND}, but only the term must match the old header, because the payload is lost. */
+        /** Like {@link #BEHIND}, but only the term must match the old header, because the payload is lost. A change of members has no substitute. */
         BEHIND_OTHER_PAYLOADS
     }
 
@@ -289,7 +290,7 @@ public record Repair(
             throws IOException {
         if (reader.look(damage.position(), size) == FrameReader.Look.DAMAGED
                 && reader.header().index() == damage.firstIndex()
-                && !(samePayload
+                && !(samePayload || reader.header().typeCode() == EntryType.MEMBERSHIP.code()
                         ? reader.header().isOf(entries.get(0))
                         : reader.header().term() == entries.get(0).term())) {
             throw new IllegalArgumentException(
