@@ -48,7 +48,7 @@ public final class Verification {
     private final Folder folder;
     private final Listener listener;
 
-    /** Earlier times may have expired. A cluster goes on deleting while its receipts stall, up to the last one. */
+    /** Earlier times may have expired. A cluster goes on deleting while its receipts stall, but keeps the last ones. */
     private final long keptFromMillis;
 
     private Verification(Folder folder, long nowMillis, Listener listener) {

@@ -105,8 +105,22 @@ public record ArchiveManifest(
         if (last >= 2 && kept.get(last).madeMillis() - kept.get(last - 2).madeMillis() < setup.deletionMillis()) {
             kept.remove(last - 1);
         }
-        while (kept.size() > MAX_ANCESTORS || (kept.size() > 1 && kept.get(1).madeMillis() < expiredBefore)) {
+        while (kept.size() > 1 && kept.get(1).madeMillis() < expiredBefore) {
             kept.remove(0);
+        }
+        if (kept.size() > MAX_ANCESTORS) {
+            // The one with the closest neighbours goes. If the oldest went, none would ever expire.
+            int closest = 1;
+            long leastMillis = Long.MAX_VALUE;
+            for (int place = 1; place < kept.size() - 1; place++) {
+                long gapMillis =
+                        kept.get(place + 1).madeMillis() - kept.get(place - 1).madeMillis();
+                if (gapMillis < leastMillis) {
+                    leastMillis = gapMillis;
+                    closest = place;
+                }
+            }
+            kept.remove(closest);
         }
         return new ArchiveManifest(
                 base,

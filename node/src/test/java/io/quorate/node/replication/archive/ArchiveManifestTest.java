@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.archive;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.testing.MemoryBucket;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("The manifest of a busy group")
+class ArchiveManifestTest {
+    private final ArchiveSetup setup =
+            new ArchiveSetup(new MemoryBucket("memory://b"), Runnable::run, Runnable::run, 50_000, 60_000);
+
+    @ParameterizedTest(name = "after {0} s")
+    @ValueSource(ints = {60, 200, 300, 1_000})
+    @DisplayName("has a bounded list of ancestors, in which one expires however late that happens")
+    void expires(int lagSeconds) {
+        ArchiveManifest manifest = ArchiveManifest.NONE;
+        long expiredBefore = 0;
+        for (long nowMillis = 1_000; nowMillis < 5_000_000; nowMillis += 1_000) {
+            expiredBefore = nowMillis - 1_000L * lagSeconds;
+            manifest = ArchiveManifest.NONE.after(manifest, nowMillis, false, expiredBefore, setup);
+            assertTrue(manifest.ancestors().size() <= 128);
+        }
+
+        long oldestMillis = manifest.ancestors().get(0).madeMillis();
+        assertTrue(oldestMillis < expiredBefore, "a deletion can begin there");
+        assertTrue(oldestMillis > expiredBefore - 1_000L * lagSeconds, "it leaves little behind");
+    }
+}
