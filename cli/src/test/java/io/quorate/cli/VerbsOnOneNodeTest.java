@@ -456,6 +456,16 @@ class VerbsOnOneNodeTest {
     }
 
     @Test
+    @DisplayName("measure the largest records, in a new topic that takes them")
+    void benchWithLargestRecords() {
+        Ran ran =
+                cli().run("bench", "large", "--record-bytes=4MiB", "--keys", "--records=2", "--warmup=0s", "--verify");
+
+        assertEquals(0, ran.exitCode(), ran.err());
+        assertTrue(ran.out().contains("acked 2 · read 2 · lost 0"), ran.out());
+    }
+
+    @Test
     @DisplayName("measure readers that follow, and readers from the start, whether they decode or discard")
     void benchWithReaders() {
         for (String way : List.of("--readers=2", "--readers=2 --discard")) {

@@ -24,7 +24,9 @@ import io.quorate.client.ReadConsistency;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.TopicOptions;
 import io.quorate.client.measure.Readers;
+import io.quorate.node.NodeSettings;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -58,6 +60,8 @@ public final class BenchVerb extends ClientVerb {
     private static final int DEFAULT_RECORD_BYTES = 256;
     private static final int MAX_IN_FLIGHT = 10_000_000;
     private static final long RAW_DISK_LIMIT_NANOS = 10_000_000_000L;
+    /** More than a batch of one record needs for its header and key. */
+    private static final int BATCH_OVERHEAD_BYTES = 1 << 10;
 
     /** Optional in the syntax because {@code bench disk} has none. */
     @Parameters(index = "0", arity = "0..1", paramLabel = "TOPIC[/PARTITION]")
@@ -190,7 +194,7 @@ public final class BenchVerb extends ClientVerb {
         Path devDirectory = context.workingDirectory().resolve(DevState.DEFAULT_DIRECTORY);
         try (QuorateClient client = connect();
                 MachineWatch machine = new MachineWatch(devDirectory, bootstrap.addresses(), terminal()::error)) {
-            TopicInfo topic = createIfMissing(client, where.topic());
+            TopicInfo topic = createIfMissing(client, where.topic(), form);
             readers.check(topic.name(), partitionsOf(topic, where));
             Map<Integer, Long> begin = verify ? tails(client, topic, where) : Map.of();
             if (readers.isFromStart() && appends()) {
@@ -255,7 +259,7 @@ public final class BenchVerb extends ClientVerb {
         return !readers.isFromStart() || records > 0;
     }
 
-    private TopicInfo createIfMissing(QuorateClient client, String topic) {
+    private TopicInfo createIfMissing(QuorateClient client, String topic, BenchRecord form) {
         try {
             TopicInfo there = client.admin().describeTopic(topic);
             if (appends()) {
@@ -266,7 +270,11 @@ public final class BenchVerb extends ClientVerb {
             if (!e.reason().equals("UNKNOWN_TOPIC")) {
                 throw e;
             }
-            return client.admin().createTopic(topic, partitions, 0);
+            int batchBytes = form.meanBytes() + BATCH_OVERHEAD_BYTES;
+            TopicOptions options = batchBytes > NodeSettings.DEFAULT_MAX_BATCH_BYTES
+                    ? TopicOptions.NONE.withMaxBatchBytes(batchBytes)
+                    : TopicOptions.NONE;
+            return client.admin().createTopic(topic, partitions, 0, options);
         }
     }
 
