@@ -46,7 +46,7 @@ public final class NodeConnection {
     private long epoch;
     private long retryAtNanos;
     private int timeouts;
-    private String lastError = "not asked yet";
+    private String lastError = "no answer yet";
     /** The last transport failure other than a timeout, since the node last answered. */
     private Optional<Failure> broken = Optional.empty();
 
