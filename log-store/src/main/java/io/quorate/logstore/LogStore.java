@@ -224,12 +224,13 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Like {@link #repair}, but with substitute entries. The original payloads are lost.
+     * Like {@link #repair}, but with substitute entries. The original payloads are lost. Only {@link #losses} replaces a
+     * change of members whose header is intact.
      *
      * @param entries entries with the ids and offsets from {@link #lostEntries}
      */
     public void replaceLost(List<LogEntry> entries) {
-        repairs.replaceLost(entries);
+        repairs.replaceLost(entries, true);
     }
 
     /**

@@ -7,8 +7,10 @@ import io.quorate.logstore.internal.recovery.Substitutes;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import java.util.AbstractList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -83,9 +85,12 @@ public final class Losses {
             }
         }
         Substitutes all = Substitutes.of(repairs.lostEntries(), copies, repairs.young());
-        repairs.replaceLost(Stream.concat(
-                        all.copies().values().stream(), all.lost().stream().map(substitute))
-                .toList());
+        repairs.replaceLost(
+                Stream.concat(
+                                all.copies().values().stream(),
+                                all.lost().stream().map(substitute))
+                        .toList(),
+                false);
         return all.lost();
     }
 
@@ -104,6 +109,25 @@ public final class Losses {
 
     private boolean isDamagedFrom(long index) {
         return damage.first().filter(found -> found.firstIndex() == index).isPresent();
+    }
+
+    /** Whether the first damage is known to have taken one batch of records, and no other entry. */
+    public boolean isOneBatch() {
+        if (damage.orThrow().isOpenEnded() && !repairs.possiblyLostEntries().isEmpty()) {
+            return false;
+        }
+        List<LostEntry> lost = repairs.knownLostEntries();
+        return lost.size() == 1 && lost.get(0).type() == EntryType.RECORDS;
+    }
+
+    /** The last entry of this type that stays if all damage is given up. It reads every header from {@code fromIndex} on. */
+    public Optional<LogEntry> lastKept(EntryType type, long fromIndex) {
+        Damage found = damage.orThrow();
+        long toIndex = found.isOpenEnded() ? found.firstIndex() - 1 : Long.MAX_VALUE;
+        return Stream.concat(
+                        repairs.lastIntact(type, fromIndex, toIndex).stream(), repairs.young().from(fromIndex).stream())
+                .filter(entry -> entry.type() == type)
+                .max(Comparator.comparingLong(LogEntry::index));
     }
 
     /** The index after the last young entry; 0 if there is none. These entries outlive any damage. */

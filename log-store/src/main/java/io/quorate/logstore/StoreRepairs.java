@@ -9,6 +9,7 @@ import io.quorate.logstore.internal.recovery.LostEntries;
 import io.quorate.logstore.internal.recovery.Repair;
 import io.quorate.logstore.io.NoHandleException;
 import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -69,6 +70,11 @@ final class StoreRepairs {
         return list(LostEntries::possible);
     }
 
+    /** Searches the segments, and passes over damage. */
+    Optional<LogEntry> lastIntact(EntryType type, long fromIndex, long toIndex) {
+        return files.look("read from index " + fromIndex, reader -> reader.lastIntact(type, fromIndex, toIndex));
+    }
+
     private interface Listing {
         List<LostEntry> of(Repair log, Damage damage, YoungEntries young) throws IOException;
     }
@@ -86,7 +92,7 @@ final class StoreRepairs {
         return lost;
     }
 
-    void replaceLost(List<LogEntry> substitutes) {
+    void replaceLost(List<LogEntry> substitutes, boolean areFromPeer) {
         files.write("replace the lost entries", now -> {
             Damage found = damage.orThrow();
             TreeMap<Long, LogEntry> entries = new TreeMap<>();
@@ -96,7 +102,7 @@ final class StoreRepairs {
                 }
             }
             substitutes.forEach(entry -> entries.put(entry.index(), entry));
-            applyRepair(now, found, repair -> repair.fillLost(found, List.copyOf(entries.values())));
+            applyRepair(now, found, repair -> repair.fillLost(found, List.copyOf(entries.values()), areFromPeer));
         });
     }
 

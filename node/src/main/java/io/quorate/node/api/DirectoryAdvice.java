@@ -24,6 +24,10 @@ public final class DirectoryAdvice {
     public static final String AFTER_LOST_MAJORITY =
             "only if their disks are lost for good, `quorate recover --help` shows how to go on without them";
 
+    /** For a loss that no running replica can accept. A recovery gives the group new members. */
+    public static final String AFTER_LOST_MEMBERS = "if no replica can accept the loss, stop all nodes, and let"
+            + " `quorate recover` go on from the reports of all";
+
     /** For nodes of which only some were adopted. While a node is down, they cannot tell which side has the majority. */
     public static final String AFTER_PARTIAL_ADOPTION = "if all nodes were restored from backups, stop the others and"
             + " run `quorate node adopt DIR` there too, which gives up newer records; otherwise start the nodes that"

@@ -286,7 +286,7 @@ public enum RareState {
     RECOVERED_AGAIN(60),
     RECOVERED_FROM_EARLIER_DISKS(60),
     RECOVERY_REFUSED(500),
-    /** A group had lost most of its disks when the faults ended. */
+    /** A group had lost most of its disks, or a change of its members, when the faults ended. */
     RECOVERY_WAS_NEEDED(200),
     READER_TOLD_OF_BREAK(60),
     COMPACTED_TOPIC_CHECKED(120),

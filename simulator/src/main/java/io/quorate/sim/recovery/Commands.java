@@ -3,6 +3,7 @@ package io.quorate.sim.recovery;
 
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
@@ -39,6 +40,7 @@ final class Commands {
     private final ClusterClients clients;
     private final Faults faults;
     private final boolean compacts;
+    private final Set<TopicPartition> toRecover = new TreeSet<>();
     private boolean tiers;
     private int topics;
 
@@ -201,7 +203,20 @@ final class Commands {
         this.<LostRecords>send(
                 "accept the loss of " + partition,
                 RareState.OPERATOR_ACCEPTED_LOSS,
-                (node, answer) -> node.acceptLoss(partition, gone, answer));
+                (node, answer) -> node.acceptLoss(partition, gone, result -> {
+                    if (result instanceof Result.Refused<LostRecords> refused
+                            && refused.refusal().message().contains(DirectoryAdvice.AFTER_LOST_MEMBERS)) {
+                        toRecover.add(partition);
+                    }
+                    answer.accept(result);
+                }));
+    }
+
+    /** Returns and forgets the partitions for which a replica has advised a recovery. */
+    Set<TopicPartition> takeAdviceToRecover() {
+        Set<TopicPartition> advised = new TreeSet<>(toRecover);
+        toRecover.clear();
+        return advised;
     }
 
     private void change(ClusterChange change, RareState accepted) {

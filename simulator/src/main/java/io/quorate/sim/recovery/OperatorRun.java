@@ -2,6 +2,7 @@
 package io.quorate.sim.recovery;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.TopicState;
@@ -307,7 +308,7 @@ public final class OperatorRun {
                 // Such a replica is not scrubbed, so it may have further rot.
                 settledSince = cluster.time.nowMillis();
             }
-            if (millis > GIVE_UP_AFTER_MILLIS && (giveUpRecords() || adoptTheRest())) {
+            if (millis > GIVE_UP_AFTER_MILLIS && (giveUpRecords(millis) || adoptTheRest())) {
                 since = cluster.time.nowMillis();
             }
             followManual();
@@ -378,12 +379,19 @@ public final class OperatorRun {
                 .anyMatch(view -> view.role() == ClusterView.ReplicaRole.QUARANTINED);
     }
 
-    /** Accepts the loss of rotten records, and recovers groups that have lost most disks. Returns whether it recovered. */
-    private boolean giveUpRecords() {
+    /**
+     * Accepts the loss of rotten records. Recovers groups that have lost most disks, or whose replicas keep advising it.
+     * Returns whether it recovered.
+     */
+    private boolean giveUpRecords(long waitedMillis) {
         clients.present().stream()
                 .filter(this::isQuarantined)
                 .forEach(partition -> commands.acceptLoss(partition.partition()));
         Set<Long> stuck = voters.beyondRepair();
+        Set<TopicPartition> advised = commands.takeAdviceToRecover();
+        if (waitedMillis > 2 * GIVE_UP_AFTER_MILLIS) {
+            advised.forEach(partition -> stuck.add(partition.groupId()));
+        }
         stuck.removeIf(groupId -> !needsRecovery(groupId));
         if (stuck.isEmpty()) {
             return false;

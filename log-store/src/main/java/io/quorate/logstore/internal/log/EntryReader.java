@@ -7,6 +7,7 @@ import io.quorate.logstore.DigestPart;
 import io.quorate.logstore.internal.format.FrameFormat;
 import io.quorate.logstore.internal.format.FrameReader;
 import io.quorate.logstore.internal.format.Segment;
+import io.quorate.logstore.internal.format.SegmentHeader;
 import io.quorate.logstore.internal.format.SegmentList;
 import io.quorate.logstore.internal.format.SegmentScan;
 import io.quorate.raft.log.EntryType;
@@ -137,6 +138,30 @@ public final class EntryReader {
                 position = reader.after(position);
             }
         }
+    }
+
+    /** The last intact entry of this type in an inclusive range. Unlike the other reads, it passes over damage. */
+    public Optional<LogEntry> lastIntact(EntryType type, long fromIndex, long toIndex) throws IOException {
+        Optional<LogEntry> last = Optional.empty();
+        for (Segment segment : segments.get().all()) {
+            if (segment.isEmpty() || segment.lastIndex() < fromIndex) {
+                continue;
+            }
+            try (SegmentFiles.Handle handle = files.acquire(segment)) {
+                FrameReader reader = readerOf(segment, handle, SegmentScan.BUFFER_BYTES);
+                long end = segment.extent().end();
+                for (long at = reader.nextHeader(SegmentHeader.BYTES, end);
+                        at >= 0 && reader.header().index() <= toIndex;
+                        at = reader.nextHeader(reader.after(at), end)) {
+                    if (reader.header().typeCode() == type.code()
+                            && reader.header().index() >= fromIndex
+                            && reader.lookWithPayload(at, end) == FrameReader.Look.FRAME) {
+                        last = Optional.of(reader.entry());
+                    }
+                }
+            }
+        }
+        return last;
     }
 
     /**

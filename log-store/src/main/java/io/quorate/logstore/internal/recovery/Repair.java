@@ -89,10 +89,14 @@ public record Repair(
         place(damage, entries, Keep.BEHIND);
     }
 
-    /** Like {@link #fill}, but with substitutes for payloads that are lost. */
-    public void fillLost(Damage damage, List<LogEntry> entries) throws IOException {
+    /**
+     * Like {@link #fill}, but with substitutes for payloads that are lost.
+     *
+     * @param areFromPeer a peer may have lost the header of a change of members too, and guessed an empty entry
+     */
+    public void fillLost(Damage damage, List<LogEntry> entries, boolean areFromPeer) throws IOException {
         checkRange(damage, entries);
-        place(damage, entries, Keep.BEHIND_OTHER_PAYLOADS);
+        place(damage, entries, areFromPeer ? Keep.BEHIND_SAME_MEMBERS : Keep.BEHIND_OTHER_PAYLOADS);
     }
 
     /**
@@ -126,8 +130,14 @@ public record Repair(
         BEFORE,
         /** Also the entries after the damage. The first new entry must match its old header, if that is intact. */
         BEHIND,
-        /** Like {@link #BEHIND}, but only the term must match the old header, because the payload is lost. A change of members has no substitute. */
-        BEHIND_OTHER_PAYLOADS
+        /** Like {@link #BEHIND}, but only the term must match the old header, because the payload is lost. */
+        BEHIND_OTHER_PAYLOADS,
+        /** {@link #BEHIND} for a change of members, and otherwise {@link #BEHIND_OTHER_PAYLOADS}. */
+        BEHIND_SAME_MEMBERS;
+
+        boolean needsPayloadOf(FrameFormat.Header old) {
+            return this == BEHIND || (this == BEHIND_SAME_MEMBERS && old.typeCode() == EntryType.MEMBERSHIP.code());
+        }
     }
 
     /**
@@ -257,7 +267,7 @@ public record Repair(
             FrameReader reader = SegmentScan.reader(segment.path(), file, segment.seed(), size);
             checkFitsBefore(reader, segment, damage, entries);
             if (keep != Keep.BEFORE) {
-                checkFitsBehind(reader, damage, entries, size, keep == Keep.BEHIND);
+                checkFitsBehind(reader, damage, entries, size, keep);
             }
             write(segment.header(), entries, Optional.of(new Old(reader, size, keep != Keep.BEFORE)), damage);
         }
@@ -285,12 +295,11 @@ public record Repair(
     }
 
     /** Checks the new entries against the damaged entry's header, if it is intact, and against the next entry. */
-    private static void checkFitsBehind(
-            FrameReader reader, Damage damage, List<LogEntry> entries, long size, boolean samePayload)
+    private static void checkFitsBehind(FrameReader reader, Damage damage, List<LogEntry> entries, long size, Keep keep)
             throws IOException {
         if (reader.look(damage.position(), size) == FrameReader.Look.DAMAGED
                 && reader.header().index() == damage.firstIndex()
-                && !(samePayload || reader.header().typeCode() == EntryType.MEMBERSHIP.code()
+                && !(keep.needsPayloadOf(reader.header())
                         ? reader.header().isOf(entries.get(0))
                         : reader.header().term() == entries.get(0).term())) {
             throw new IllegalArgumentException(

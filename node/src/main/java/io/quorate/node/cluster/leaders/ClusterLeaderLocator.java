@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 
 /** Finds the leaders of groups and redirects clients. It learns from gossip and local replicas. Event loop only. */
 public final class ClusterLeaderLocator implements LeaderLocator {
@@ -127,6 +128,14 @@ public final class ClusterLeaderLocator implements LeaderLocator {
                         .distinct()
                         .toList())
                 .orElse(List.of());
+    }
+
+    @Override
+    public Predicate<Optional<Membership>> outdatedMembersOf(GroupName group) {
+        Optional<TopicState.PartitionState> placed = partitions.apply(group.groupId());
+        return members -> placed.filter(
+                        partition -> partition.isBeyond(members.orElseGet(() -> new Membership(partition.founders()))))
+                .isPresent();
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -95,6 +96,13 @@ public record TopicState(
             return placement == 0
                     || joiningSince.isEmpty()
                             && holders.equals(target.stream().sorted().toList());
+        }
+
+        /** Whether the group must have gone beyond this membership: a voter has lost its log, or a finished move is missing. */
+        public boolean isBeyond(Membership members) {
+            return members.version() <= placement
+                    && (!members.electorates().stream().allMatch(holders::containsAll)
+                            || (isSettled() && !members.voters().containsAll(target)));
         }
 
         /** Returns the nodes whose replica is being removed. */

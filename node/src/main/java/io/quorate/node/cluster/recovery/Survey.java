@@ -12,6 +12,7 @@ import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.Damage;
 import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
+import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.Stamp;
 import io.quorate.logstore.Stamps;
@@ -78,9 +79,12 @@ final class Survey {
     static ByteString digest(SurvivorReport report) {
         SurvivorReport.Builder stable =
                 report.toBuilder().clearStart().clearRenewal().clearPeers().clearSetAside();
-        // A description of damage has the path, and the directory may be mounted elsewhere.
+        // A description of damage has the path, and the directory may be mounted elsewhere. Earlier releases
+        // report no end of a damaged log, and their plans must stay valid.
         stable.getLogsBuilderList().forEach(log -> log.clearTerm()
                 .clearCommittedOffset()
+                .clearEndTerm()
+                .clearEndIndex()
                 .setDamage(log.getDamage().isEmpty() ? "" : "damaged"));
         try {
             return ByteString.copyFrom(
@@ -201,8 +205,12 @@ final class Survey {
                 .filter(planned -> store.recovered().terms().last().term() <= life.getRestartedIn());
         unserved.ifPresent(planned -> reportAsBefore(planned, log));
         if (damage.isPresent()) {
+            long end = lastKnown(store, damage.get());
             // Only in memory. A plan must not choose a log on which its execution would fail.
             DamagedEntries.giveUp(store);
+            TermStarts terms = store.recovered().terms();
+            end = Math.min(end, terms.lastIndex());
+            log.setEndIndex(end).setEndTerm(terms.knows(end) ? terms.termAt(end) : 0);
             if (!base.catchUp(store, true)) {
                 return unusable(base.unreached());
             }
@@ -222,6 +230,15 @@ final class Survey {
             (groupId == REGISTRY ? known.admission() : tenure.current()).ifPresent(log::setTenure);
         }
         return log;
+    }
+
+    /** The index of the last entry that a damaged log is known to have, in its segments or in the journal. */
+    private static long lastKnown(LogStore store, Damage damage) {
+        List<SegmentInfo> segments = store.segments();
+        long settled = damage.isOpenEnded()
+                ? damage.firstIndex() - 1
+                : segments.get(segments.size() - 1).lastIndex();
+        return Math.max(settled, store.losses().youngEnd() - 1);
     }
 
     /** A restore can go on from older copies. A log shows that it has not only by an entry from after the break. */

@@ -6,6 +6,7 @@ import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Knows the leader of each group. Event loop only. */
 public interface LeaderLocator {
@@ -32,6 +33,14 @@ public interface LeaderLocator {
      */
     default List<NodeId> holdersOf(GroupName group, int version) {
         return List.of();
+    }
+
+    /**
+     * Returns a test of whether the registry shows a log's newest membership to be outdated. Empty stands for that of the
+     * founders. Any thread may run the test.
+     */
+    default Predicate<Optional<Membership>> outdatedMembersOf(GroupName group) {
+        return members -> false;
     }
 
     /** Called when a local replica learns of a new generation or leader. */

@@ -2,6 +2,7 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.logstore.LostEntry;
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
@@ -31,7 +32,8 @@ public final class LossMarker {
     public static LogEntry inPlaceOf(LostEntry lost) {
         if (lost.type() == EntryType.MEMBERSHIP) {
             throw new IllegalArgumentException(
-                    "entry " + lost.id() + " changed the members of the group, so a marker cannot replace it");
+                    "entry " + lost.id() + " changed the members of the group, so a marker cannot replace it; "
+                            + DirectoryAdvice.AFTER_LOST_MEMBERS);
         }
         return new LogEntry(
                 lost.id(),

@@ -7,19 +7,25 @@ import io.quorate.logstore.LostEntry;
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.Snapshot;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.raft.Membership;
 import io.quorate.raft.TermLimits;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.HardState;
 import io.quorate.raft.log.LogEntry;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * A log in quarantine, and the changes that a repair makes to it. The methods block, so they run as {@link StoreTasks}.
@@ -28,8 +34,10 @@ import java.util.TreeMap;
  * @param term the newest term in which this replica may have voted or acknowledged entries
  * @param committedIndex last index that this replica knows to be committed
  * @param knownEnd index of the log's last entry; {@code Long.MAX_VALUE} if that is not known for certain
+ * @param registry for the event loop only
  */
-record DamagedLog(GroupName name, LogStore store, long term, long committedIndex, long knownEnd) {
+record DamagedLog(
+        GroupName name, LogStore store, long term, long committedIndex, long knownEnd, LeaderLocator registry) {
     /** Empty if no damage is left. That happens if the last step repaired the log and then ran out of open files. */
     Optional<RepairPlan> plan() {
         store.resume();
@@ -86,8 +94,14 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
      *     is unknown, so it may have the damaged entries. Only that end is given up then. That log may lag, and new
      *     records then get the offsets of lost ones. So this replica makes a break, and no leader is elected without it
      * @param copies the damaged entries that peers still have, by index
+     * @param isOutdated see {@link LeaderLocator#outdatedMembersOf}
      */
-    LostRecords giveUp(Damage damage, boolean hasWholePeer, Map<Long, LogEntry> copies, long nowMillis) {
+    LostRecords giveUp(
+            Damage damage,
+            boolean hasWholePeer,
+            Map<Long, LogEntry> copies,
+            Predicate<Optional<Membership>> isOutdated,
+            long nowMillis) {
         List<LostEntry> lost = List.of();
         if (damage.isOpenEnded() && hasWholePeer) {
             if (InternalTopic.holdsRecords(name.topic())) {
@@ -95,10 +109,15 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
                 store.force();
             }
             store.losses().giveUpEnd();
-        } else if (!InternalTopic.holdsRecords(name.topic())) {
-            lost = store.losses().giveUpKnown(LossMarker::inPlaceOf, notTooNew(copies));
         } else {
-            lost = store.losses().giveUp(LossMarker::inPlaceOf, notTooNew(copies));
+            Map<Long, LogEntry> kept = notTooNew(copies);
+            if (losesMembers(damage, kept, isOutdated)) {
+                throw new IllegalArgumentException("the damage may have taken the last change of the group's members; "
+                        + DirectoryAdvice.AFTER_LOST_MEMBERS);
+            }
+            lost = InternalTopic.holdsRecords(name.topic())
+                    ? store.losses().giveUp(LossMarker::inPlaceOf, kept)
+                    : store.losses().giveUpKnown(LossMarker::inPlaceOf, kept);
         }
         if (lost.isEmpty()) {
             List<SegmentInfo> segments = store.segments();
@@ -107,6 +126,27 @@ record DamagedLog(GroupName name, LogStore store, long term, long committedIndex
         }
         LostEntry last = lost.get(lost.size() - 1);
         return new LostRecords(lost.get(0).baseOffset(), last.baseOffset() + last.recordCount());
+    }
+
+    /**
+     * An entry without its header may have changed the members. A marker in its place would bring back the earlier
+     * voters. Those may be gone, or elect a leader that lacks committed entries.
+     */
+    private boolean losesMembers(
+            Damage damage, Map<Long, LogEntry> copies, Predicate<Optional<Membership>> isOutdated) {
+        Optional<Snapshot> snapshot = store.latestSnapshot();
+        long covered = snapshot.map(found -> found.last().index()).orElse(0L);
+        Optional<LogEntry> change = Stream.concat(
+                        store.losses().lastKept(EntryType.MEMBERSHIP, covered + 1).stream(), copies.values().stream())
+                .filter(entry -> entry.type() == EntryType.MEMBERSHIP && entry.index() > covered)
+                .max(Comparator.comparingLong(LogEntry::index));
+        Optional<Membership> left = change.map(LogEntry::payload)
+                .or(() -> snapshot.map(Snapshot::membership))
+                .flatMap(Membership::decode);
+        return (damage.isOpenEnded()
+                        || damage.lastIndex() > change.map(LogEntry::index).orElse(covered))
+                && isOutdated.test(left)
+                && !store.losses().isOneBatch();
     }
 
     /** Terms never fall along a log, so this log never had an entry that is newer than the one after the damage. */

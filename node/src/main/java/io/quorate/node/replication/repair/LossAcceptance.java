@@ -9,11 +9,13 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.time.ClusterClock;
+import io.quorate.raft.Membership;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Decides what an operator's request to accept a loss does to a damaged log, and words the refusals. Event loop only. */
@@ -98,9 +100,10 @@ final class LossAcceptance {
     Supplier<Result<LostRecords>> givingUp(Damage damage, Map<Long, LogEntry> copies) {
         boolean hasWholePeer = check.wholePeerMayHave(damage.firstIndex());
         long nowMillis = time.millis();
+        Predicate<Optional<Membership>> isOutdated = log.registry().outdatedMembersOf(log.name());
         return () -> {
             try {
-                return new Result.Ok<>(log.giveUp(damage, hasWholePeer, copies, nowMillis));
+                return new Result.Ok<>(log.giveUp(damage, hasWholePeer, copies, isOutdated, nowMillis));
             } catch (IllegalArgumentException cannot) {
                 String cure = copies.isEmpty()
                         ? ""

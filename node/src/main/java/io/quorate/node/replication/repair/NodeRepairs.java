@@ -49,7 +49,12 @@ public final class NodeRepairs implements RepairDesk.Maker {
     private ReplicaRepair newRepair(
             ReplicaContext context, Replica replica, long knownEnd, ReplicaRepair.Listener listener) {
         DamagedLog log = new DamagedLog(
-                replica.name(), replica.store(), replica.core().term(), replica.appliedIndex(), knownEnd);
+                replica.name(),
+                replica.store(),
+                replica.core().term(),
+                replica.appliedIndex(),
+                knownEnd,
+                context.locator());
         return new ReplicaRepair(
                 context.self(),
                 context.loop(),
