@@ -26,6 +26,7 @@ import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.testing.MemoryBucket;
 import io.quorate.v1.ClusterStatus;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -286,6 +287,27 @@ class ArchiveExplainedTest {
         operator.restore(operator.backUp());
         archived.awaitReceipt();
         return former;
+    }
+
+    @Test
+    @DisplayName("names the last time that an earlier life's folder can restore, also if its last receipt has none")
+    void formerFolderWithoutLastTime() {
+        int lone = cluster.create("lone", 1, 1, 0)
+                .value()
+                .partitions()
+                .get(0)
+                .replicas()
+                .get(0);
+        archived.awaitReceipt();
+        cluster.running().forEach(VirtualNode::kill);
+        cluster.all().stream().filter(node -> node.id().value() != lone).forEach(VirtualNode::start);
+        cluster.run(LATE_MILLIS);
+        long untilMillis = archived.state().getUntilMs();
+
+        beginNewLife();
+        cluster.run(LATE_MILLIS);
+
+        assertHas("a time before " + Instant.ofEpochSecond(untilMillis / 1_000), await(Cause.ARCHIVE_FOLDER_UNUSED));
     }
 
     @Test

@@ -79,11 +79,18 @@ final class FormerFolders {
     }
 
     private static Optional<Newest> newestIn(BucketShelf shelf, Optional<Newest> before) {
-        return Receipt.list(shelf, before.map(Newest::number).orElse(0L)).stream()
-                .reduce((older, newer) -> newer)
-                .map(last -> before.filter(same -> same.number() == last.number())
-                        .orElseGet(() -> new Newest(
-                                last.number(),
-                                last.get(shelf).toBuilder().clearEnds().build())));
+        List<Receipt> receipts = Receipt.list(shelf, before.map(Newest::number).orElse(0L));
+        // The first receipt of a leader has no time.
+        long untilMillis = receipts.stream()
+                .mapToLong(Receipt::untilMillis)
+                .reduce(before.map(seen -> seen.receipt().getUntilMs()).orElse(0L), Math::max);
+        return receipts.stream().reduce((older, newer) -> newer).map(last -> before.filter(
+                        same -> same.number() == last.number())
+                .orElseGet(() -> new Newest(
+                        last.number(),
+                        last.get(shelf).toBuilder()
+                                .clearEnds()
+                                .setUntilMs(untilMillis)
+                                .build())));
     }
 }
