@@ -35,6 +35,9 @@ final class DescribingNodes implements AutoCloseable {
     /** The nodes that were asked to accept a loss, in order. */
     final List<Integer> acceptedLoss = new CopyOnWriteArrayList<>();
 
+    /** Why each node refuses that; empty if they accept. */
+    volatile List<String> lossRefusals = List.of();
+
     /** These nodes fail when they should send the topics. */
     final Set<Integer> failing = ConcurrentHashMap.newKeySet();
 
@@ -136,6 +139,12 @@ final class DescribingNodes implements AutoCloseable {
         @Override
         public void acceptLoss(AcceptLossRequest request, StreamObserver<AcceptLossResponse> client) {
             acceptedLoss.add(id);
+            if (!lossRefusals.isEmpty()) {
+                client.onError(Status.FAILED_PRECONDITION
+                        .withDescription(lossRefusals.get(id - 1))
+                        .asException());
+                return;
+            }
             client.onNext(AcceptLossResponse.newBuilder()
                     .setFirstOffset(20)
                     .setNextOffset(40)

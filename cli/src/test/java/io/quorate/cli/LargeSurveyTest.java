@@ -10,6 +10,7 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.Tls;
 import io.quorate.client.grpc.DirectChannels;
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.server.QuorateServer;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.CompactionObstacle;
@@ -114,15 +115,7 @@ class LargeSurveyTest {
     @DisplayName("names what an accepted loss does to transactions only in a cluster that has any")
     void lossWithTransactions() throws IOException {
         try (DescribingNodes nodes = new DescribingNodes(3, 1)) {
-            for (int node = 1; node <= 3; node++) {
-                nodes.change(node, view -> {
-                    view.getTopicsBuilder(0).getPartitionsBuilder(1).clearLeaderId();
-                    view.getLocalGroupsBuilder(1)
-                            .setRole(ReplicaRole.REPLICA_ROLE_QUARANTINED)
-                            .clearLeaderId()
-                            .setFailure("damaged");
-                });
-            }
+            damageEverywhere(nodes);
             Ran without = run(nodes.address(1), "topic accept-loss orders-0/1");
             nodes.whole = view -> view.addInternalTopicsBuilder()
                     .setName("@transactions")
@@ -135,6 +128,34 @@ class LargeSurveyTest {
             assertTrue(
                     without.err().contains("for good") && !without.err().contains("transactions"), without::toString);
             assertTrue(with.err().contains("aborted records may become visible"), with::toString);
+        }
+    }
+
+    @Test
+    @DisplayName("shows each reason once if all replicas refuse a loss")
+    void lossRefusedByAll() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 1)) {
+            damageEverywhere(nodes);
+            nodes.lossRefusals = List.of(DirectoryAdvice.AFTER_LOST_MEMBERS, "node 1 first", "node 1 first");
+
+            Ran ran = run(nodes.address(1), "topic accept-loss orders-0/1 --yes");
+
+            assertEquals(ExitCode.PRECONDITION, ran.exitCode(), ran::toString);
+            assertTrue(ran.err().contains(DirectoryAdvice.AFTER_LOST_MEMBERS), ran::err);
+            assertEquals(2, ran.err().split("node 1 first", -1).length, ran::err);
+            assertTrue(ran.err().contains("quorate recover --help"), ran::err);
+        }
+    }
+
+    private static void damageEverywhere(DescribingNodes nodes) {
+        for (int node = 1; node <= 3; node++) {
+            nodes.change(node, view -> {
+                view.getTopicsBuilder(0).getPartitionsBuilder(1).clearLeaderId();
+                view.getLocalGroupsBuilder(1)
+                        .setRole(ReplicaRole.REPLICA_ROLE_QUARANTINED)
+                        .clearLeaderId()
+                        .setFailure("damaged");
+            });
         }
     }
 

@@ -13,6 +13,7 @@ import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.grpc.DirectChannels;
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.TransactionApi;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
@@ -24,8 +25,10 @@ import io.quorate.v1.AcceptLossResponse;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.CompactionObstacle;
 import io.quorate.v1.DescribeClusterResponse;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -189,16 +192,27 @@ final class AcceptLossVerb extends ClientVerb {
 
     /** Asks the damaged replicas one after another: a replica that lacks more records than the others refuses. */
     private AcceptLossResponse acceptOnOne(List<String> addresses, AcceptLossRequest request) {
-        for (String address : addresses.subList(0, addresses.size() - 1)) {
+        // One refusal may only point to another replica, whose refusal has the cure.
+        Set<String> refusals = new LinkedHashSet<>();
+        for (String address : addresses) {
             try {
                 return accept(address, request);
             } catch (CliException refused) {
                 if (refused.exitCode() != ExitCode.PRECONDITION) {
                     throw refused;
                 }
+                refusals.add(String.valueOf(refused.getMessage()));
             }
         }
-        return accept(addresses.get(addresses.size() - 1), request);
+        String why = String.join("; another replica says: ", refusals);
+        throw new CliException(
+                ExitCode.PRECONDITION,
+                "CHANGE_REFUSED",
+                why,
+                why.contains(DirectoryAdvice.AFTER_LOST_MEMBERS)
+                        ? "quorate recover --help shows the steps"
+                        : "--gone ID names a node that will never answer",
+                null);
     }
 
     private AcceptLossResponse accept(String address, AcceptLossRequest request) {
@@ -216,9 +230,7 @@ final class AcceptLossVerb extends ClientVerb {
                     refused ? ExitCode.PRECONDITION : ExitCode.UNAVAILABLE,
                     refused ? "CHANGE_REFUSED" : "UNAVAILABLE",
                     String.valueOf(e.getStatus().getDescription()),
-                    refused
-                            ? "--gone ID names a node that will never answer"
-                            : "quorate cluster status shows the nodes",
+                    "quorate cluster status shows the nodes",
                     e);
         }
     }
