@@ -25,7 +25,7 @@ public final class DirectoryAdvice {
             "only if their disks are lost for good, `quorate recover --help` shows how to go on without them";
 
     /** For a loss that no running replica can accept. A recovery gives the group new members. */
-    public static final String AFTER_LOST_MEMBERS = "if no replica can accept the loss, stop all nodes, and let"
+    public static final String AFTER_LOST_MEMBERS = "unless another replica names a cure, stop all nodes, and let"
             + " `quorate recover` go on from the reports of all";
 
     /** For nodes of which only some were adopted. While a node is down, they cannot tell which side has the majority. */

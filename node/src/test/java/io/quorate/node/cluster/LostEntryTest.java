@@ -16,6 +16,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.EntryType;
 import java.nio.ByteBuffer;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -36,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class LostEntryTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final Path SEGMENT = Path.of("/data/groups/1/00000000000000000001.log");
+    private static final int[] NODES = {1, 2, 3, 4, 5};
     private static final int FIRST_FRAME = 4096;
     private static final int HEADER_BYTES = 56;
     private static final int OFFSET_AT = 24;
@@ -58,7 +61,8 @@ class LostEntryTest {
         }
     }
 
-    private final VirtualCluster cluster = VirtualCluster.started(5);
+    private final VirtualCluster cluster = VirtualCluster.started(NODES.length);
+    private final VirtualRecovery operator = new VirtualRecovery(cluster);
 
     static Stream<Arguments> everyPlace() {
         return Stream.of(History.values()).flatMap(history -> {
@@ -70,7 +74,7 @@ class LostEntryTest {
 
     /** Each header and payload before the last records, and at the end all changes of members at once, as in one sector. */
     private List<Place> places() {
-        VirtualNode holder = holders().get(0);
+        VirtualNode holder = cluster.leader(ORDERS);
         ByteBuffer segment = ByteBuffer.wrap(holder.disk().contents(SEGMENT));
         long lastOffset = VirtualCluster.marks(holder, ORDERS).highWatermark() - 1;
         List<Place> places = new ArrayList<>();
@@ -99,7 +103,7 @@ class LostEntryTest {
         write(history);
         List<StoredBatch> before = read(cluster.leader(ORDERS), false);
 
-        restartDamaged(place);
+        restartDamaged(holders(), place);
         acceptLossOrRecover(holders().get(0), place);
 
         assertServes(before);
@@ -111,22 +115,80 @@ class LostEntryTest {
     @DisplayName("keeps the records that one replica lacks, although the changes that added the others are lost")
     void laggingReplica(int replica, int records) {
         write(History.GROWN);
-        List<Place> places = places();
-        Place allChanges = places.get(places.size() - 1);
+        Place allChanges = allChanges();
         VirtualNode lagging = holders().get(replica);
-        lagging.kill();
-        cluster.run(3_000);
-        IntStream.range(0, records).forEach(record -> append("without one replica"));
-        List<StoredBatch> before = read(cluster.leader(ORDERS), false);
+        List<StoredBatch> before = appendWithout(lagging, records);
 
-        restartDamaged(allChanges);
+        restartDamaged(holders(), allChanges);
         acceptLossOrRecover(lagging, allChanges);
 
         assertServes(before);
     }
 
-    private void restartDamaged(Place place) {
+    @Test
+    @DisplayName("goes on from the longest log, also if the operator makes a second plan")
+    void secondPlan() {
+        write(History.GROWN);
+        Place allChanges = allChanges();
         List<VirtualNode> holders = holders();
+        List<StoredBatch> before = appendWithout(holders.get(0), 3);
+        restartDamaged(holders, allChanges);
+        operator.stopAll();
+        Plan first = operator.planFrom(NODES);
+        holders.subList(1, 3).forEach(node -> operator.apply(first, node.id().value()));
+
+        recover();
+
+        assertServes(before);
+    }
+
+    @Test
+    @DisplayName("is not recovered from an intact log that ends right before the damage")
+    void intactUpToDamage() {
+        write(History.TRIMMED);
+        List<VirtualNode> holders = holders();
+        int placesInShortLog = places().size() + 2;
+        List<StoredBatch> before = appendWithout(holders.get(0), 3);
+        restartDamaged(holders.subList(1, 3), places().get(placesInShortLog));
+
+        recover();
+
+        assertServes(before);
+    }
+
+    @Test
+    @DisplayName(
+            "keeps the only intact log, if the end of the founder's log is lost with the changes that added the others")
+    void lostEndBesideIntactLog() {
+        write(History.GROWN);
+        List<VirtualNode> holders = holders();
+        List<StoredBatch> before = read(cluster.leader(ORDERS), false);
+        int start = allChanges().positions().get(0);
+        // The journal then has no young entries, which would outlive the damage.
+        holders.forEach(RotBeforeYoungTest::restartSettled);
+        int end = holders.get(0).disk().contents(SEGMENT).length;
+        Place rest = new Place("the end", IntStream.range(start, end).boxed().toList(), true);
+
+        restartDamaged(holders.subList(0, 2), rest);
+        acceptLossOrRecover(holders.get(0), rest);
+
+        assertServes(before);
+    }
+
+    private Place allChanges() {
+        List<Place> places = places();
+        return places.get(places.size() - 1);
+    }
+
+    /** Returns all records. */
+    private List<StoredBatch> appendWithout(VirtualNode lagging, int records) {
+        lagging.kill();
+        cluster.run(3_000);
+        IntStream.range(0, records).forEach(record -> append("without one replica"));
+        return read(cluster.leader(ORDERS), false);
+    }
+
+    private void restartDamaged(List<VirtualNode> holders, Place place) {
         holders.stream().filter(VirtualNode::isUp).forEach(VirtualNode::kill);
         holders.forEach(node -> place.positions().forEach(at -> node.disk().corrupt(SEGMENT, at, 0xff)));
         holders.forEach(VirtualNode::start);
@@ -159,10 +221,13 @@ class LostEntryTest {
         if (answers.get(0) instanceof Result.Refused<LostRecords> refused) {
             assertTrue(
                     place.hasMembers() && refused.refusal().message().contains("`quorate recover`"), refused::toString);
-            VirtualRecovery operator = new VirtualRecovery(cluster);
-            operator.stopAll();
-            operator.recover(operator.planFrom(1, 2, 3, 4, 5), 1, 2, 3, 4, 5);
+            recover();
         }
+    }
+
+    private void recover() {
+        operator.stopAll();
+        operator.recover(operator.planFrom(NODES), NODES);
     }
 
     private void write(History history) {
@@ -185,7 +250,7 @@ class LostEntryTest {
                 cluster.alter("orders", TopicSettings.Change.NONE, 0, 1).value();
             case MOVED -> {
                 List<Integer> leaving = placement().replicas().subList(0, 2);
-                List<Integer> others = IntStream.rangeClosed(1, 5)
+                List<Integer> others = IntStream.of(NODES)
                         .boxed()
                         .filter(node -> !leaving.contains(node))
                         .toList();

@@ -52,7 +52,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("Repair of a damaged log")
@@ -592,37 +591,6 @@ class RepairTest {
             assertEquals(List.of("quorate.lost"), headersOf(after.get(lost)));
         }
         assertTrue(events(nodes.get(0)).contains(EventKind.LOSS_ACCEPTED));
-    }
-
-    @ParameterizedTest(name = "{0} bytes into the log")
-    @MethodSource("placesInFirstEntries")
-    @DisplayName("a loss that is accepted on one replica lets all serve again, whichever kind of entry is lost")
-    void acceptedLossOfAnyEntry(int place) {
-        cluster.append(orders, plain("trimmed"));
-        cluster.trim(orders, 1).value();
-        for (int i = 0; i < 5; i++) {
-            cluster.append(orders, plain("record " + i));
-        }
-        List<VirtualNode> nodes = List.copyOf(cluster.running());
-        cluster.await("all replicas have all records", () -> nodes.stream()
-                .allMatch(node -> marks(node, orders).highWatermark() == 6));
-        nodes.forEach(VirtualNode::kill);
-        nodes.forEach(node -> damage(node, FIRST_FRAME + place));
-        nodes.forEach(VirtualNode::start);
-        cluster.awaitReady();
-        cluster.run(10_000);
-
-        acceptLoss(nodes.get(0));
-
-        cluster.await("all replicas serve again", () -> nodes.stream()
-                .allMatch(node -> VirtualCluster.localTail(node, orders) instanceof Result.Ok
-                        && marks(node, orders).highWatermark() == 6));
-        assertEquals(6, cluster.append(orders, plain("more")).baseOffset);
-    }
-
-    /** They cover the headers and payloads of a no-op, a record and a trim. */
-    private static IntStream placesInFirstEntries() {
-        return IntStream.iterate(0, place -> place < 300, place -> place + 8);
     }
 
     /** Damages the same record on the first two nodes, and leaves the third node down. */

@@ -67,7 +67,7 @@ class RotBeforeYoungTest {
         return read(cluster.node(1));
     }
 
-    private static void restartSettled(VirtualNode node) {
+    static void restartSettled(VirtualNode node) {
         LogStoreConfig config = VirtualCluster.LOG_STORE;
         StoreIdentity identity =
                 new StoreIdentity(node.api().view().clusterId(), node.id().value(), 1);

@@ -16,12 +16,12 @@ import java.util.Set;
 
 /** The logs that the survivors have of one group, and what follows from them. */
 final class Copies {
-    /** Raft's order of logs. Among equals, an intact one wins, then the newest behind its damage, then one that is in use. */
+    /** Raft's order of logs. Among equals, the newest behind its damage wins, then an intact one, then one that is in use. */
     static final Comparator<Copy> NEWER = Comparator.comparingLong((Copy copy) -> lastTermOf(copy.log()))
             .thenComparingLong(copy -> copy.log().getLastIndex())
-            .thenComparing(Copy::isIntact)
             .thenComparingLong(copy -> copy.log().getEndTerm())
             .thenComparingLong(copy -> copy.log().getEndIndex())
+            .thenComparing(Copy::isIntact)
             .thenComparing(copy -> copy.log().getSetAsideNumber() == 0);
 
     /** @param trusted whether the directory has all that its node has acknowledged */

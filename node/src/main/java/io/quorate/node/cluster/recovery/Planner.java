@@ -188,6 +188,8 @@ final class Planner {
         PlannedGroup.Builder group = PlannedGroup.newBuilder();
         copies.best().ifPresent(copy -> group.setLastTerm(copy.log().getLastTerm())
                 .setLastIndex(copy.log().getLastIndex())
+                .setEndTerm(copy.log().getEndTerm())
+                .setEndIndex(copy.log().getEndIndex())
                 .setNextOffset(copy.log().getNextOffset())
                 .setSetAsideNumber(copy.log().getSetAsideNumber())
                 .setDamaged(!copy.isIntact()));

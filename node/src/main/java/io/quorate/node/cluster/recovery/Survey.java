@@ -205,12 +205,12 @@ final class Survey {
                 .filter(planned -> store.recovered().terms().last().term() <= life.getRestartedIn());
         unserved.ifPresent(planned -> reportAsBefore(planned, log));
         if (damage.isPresent()) {
-            long end = lastKnown(store, damage.get());
+            long end = lastBehind(store, damage.get());
             // Only in memory. A plan must not choose a log on which its execution would fail.
             DamagedEntries.giveUp(store);
-            TermStarts terms = store.recovered().terms();
-            end = Math.min(end, terms.lastIndex());
-            log.setEndIndex(end).setEndTerm(terms.knows(end) ? terms.termAt(end) : 0);
+            if (unserved.isEmpty()) {
+                reportEnd(store.recovered().terms(), end, log);
+            }
             if (!base.catchUp(store, true)) {
                 return unusable(base.unreached());
             }
@@ -232,13 +232,21 @@ final class Survey {
         return log;
     }
 
-    /** The index of the last entry that a damaged log is known to have, in its segments or in the journal. */
-    private static long lastKnown(LogStore store, Damage damage) {
+    /** The index of the last entry behind the damage, in the segments or in the journal; 0 if there is none. */
+    private static long lastBehind(LogStore store, Damage damage) {
         List<SegmentInfo> segments = store.segments();
-        long settled = damage.isOpenEnded()
-                ? damage.firstIndex() - 1
-                : segments.get(segments.size() - 1).lastIndex();
-        return Math.max(settled, store.losses().youngEnd() - 1);
+        long settled = segments.get(segments.size() - 1).lastIndex();
+        long young = store.losses().youngEnd() - 1;
+        return Math.max(
+                !damage.isOpenEnded() && settled > damage.lastIndex() ? settled : 0,
+                young >= damage.firstIndex() ? young : 0);
+    }
+
+    private static void reportEnd(TermStarts terms, long end, SurveyedLog.Builder log) {
+        long index = Math.min(end, terms.lastIndex());
+        if (terms.knows(index)) {
+            log.setEndIndex(index).setEndTerm(terms.termAt(index));
+        }
     }
 
     /** A restore can go on from older copies. A log shows that it has not only by an entry from after the break. */
@@ -288,6 +296,7 @@ final class Survey {
                     .setLastTerm(planned.getLastTerm())
                     .setNextOffset(planned.getNextOffset());
         }
+        log.setEndTerm(planned.getEndTerm()).setEndIndex(planned.getEndIndex());
         log.setCommittedOffset(Math.min(planned.getSafeOffset(), log.getNextOffset()));
         if (planned.getDamaged() && log.getDamage().isEmpty()) {
             log.setDamage("an earlier plan has replaced damaged entries by empty ones");

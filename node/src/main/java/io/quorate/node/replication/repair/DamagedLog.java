@@ -104,6 +104,10 @@ record DamagedLog(
             long nowMillis) {
         List<LostEntry> lost = List.of();
         if (damage.isOpenEnded() && hasWholePeer) {
+            // Damage before young entries stays, and the peer repairs it.
+            if (store.losses().lastBeforeYoung() < damage.firstIndex()) {
+                checkKeepsMembers(damage, Map.of(), isOutdated);
+            }
             if (InternalTopic.holdsRecords(name.topic())) {
                 store.putHardState(new HardState(Breaks.after(store.hardState().term(), nowMillis), Optional.empty()));
                 store.force();
@@ -111,10 +115,7 @@ record DamagedLog(
             store.losses().giveUpEnd();
         } else {
             Map<Long, LogEntry> kept = notTooNew(copies);
-            if (losesMembers(damage, kept, isOutdated)) {
-                throw new IllegalArgumentException("the damage may have taken the last change of the group's members; "
-                        + DirectoryAdvice.AFTER_LOST_MEMBERS);
-            }
+            checkKeepsMembers(damage, kept, isOutdated);
             lost = InternalTopic.holdsRecords(name.topic())
                     ? store.losses().giveUp(LossMarker::inPlaceOf, kept)
                     : store.losses().giveUpKnown(LossMarker::inPlaceOf, kept);
@@ -129,10 +130,10 @@ record DamagedLog(
     }
 
     /**
-     * An entry without its header may have changed the members. A marker in its place would bring back the earlier
+     * An entry without its header may have changed the members. Giving it up would bring back the earlier
      * voters. Those may be gone, or elect a leader that lacks committed entries.
      */
-    private boolean losesMembers(
+    private void checkKeepsMembers(
             Damage damage, Map<Long, LogEntry> copies, Predicate<Optional<Membership>> isOutdated) {
         Optional<Snapshot> snapshot = store.latestSnapshot();
         long covered = snapshot.map(found -> found.last().index()).orElse(0L);
@@ -143,10 +144,12 @@ record DamagedLog(
         Optional<Membership> left = change.map(LogEntry::payload)
                 .or(() -> snapshot.map(Snapshot::membership))
                 .flatMap(Membership::decode);
-        return (damage.isOpenEnded()
-                        || damage.lastIndex() > change.map(LogEntry::index).orElse(covered))
-                && isOutdated.test(left)
-                && !store.losses().isOneBatch();
+        long leftIndex = change.map(LogEntry::index).orElse(covered);
+        boolean isDamageLater = damage.isOpenEnded() || damage.lastIndex() > leftIndex;
+        if (isDamageLater && isOutdated.test(left) && !store.losses().isOneBatch()) {
+            throw new IllegalArgumentException("the damage may have taken the last change of the group's members; "
+                    + DirectoryAdvice.AFTER_LOST_MEMBERS);
+        }
     }
 
     /** Terms never fall along a log, so this log never had an entry that is newer than the one after the damage. */
