@@ -3,11 +3,13 @@ package io.quorate.sim.recovery;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.events.BothObservers;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
@@ -88,7 +90,8 @@ public final class OperatorRun {
         teams = new Prng(seed ^ TEAMS_SALT).nextInt(3) == 0 ? Optional.of(new Teams(cluster)) : Optional.empty();
         offline = new OfflineCommands(
                 cluster, clients, faults, voters, this::work, () -> archive.ifPresent(OperatorArchive::onNewLife));
-        cluster.nodes.forEach(node -> node.observe(voters));
+        cluster.nodes.forEach(node -> node.observe(new BothObservers(
+                voters, teams.map(team -> team.observerOf(node)).orElse(ReplicaObserver.NONE))));
         archive.filter(OperatorArchive::tiers).ifPresent(tiering -> commands.tierTopics());
     }
 

@@ -12,16 +12,22 @@ import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Resource;
 import io.quorate.node.cluster.security.Rule;
 import io.quorate.node.cluster.security.User;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.raft.Membership;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.UncheckedNode;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
-import java.util.function.ToLongFunction;
 
 /**
  * Puts the operator's topics into namespaces with tight limits, and sends several requests for the last place at once. The
@@ -113,39 +119,67 @@ final class Teams {
                 List.of(new Rule(User.EVERY, Operation.READ, Resource.topic(topic), false, false)));
         cluster.nodes.forEach(node -> node.onLoop(runtime -> {
             if (runtime.security().state().namespaces().of(topic).isPresent()) {
-                runtime.security().change(add, result -> check(node, result, Limit.RULES, Teams::rulesOf));
+                runtime.security().change(add, this::onAnswer);
             }
         }));
     }
 
     private void createTopic(String topic) {
         cluster.note(0, "> create " + topic);
-        cluster.nodes.forEach(node -> node.onLoop(runtime -> runtime.api()
-                .createTopic(
-                        topic,
-                        0,
-                        0,
-                        TopicSettings.DEFAULT,
-                        result -> check(node, result, Limit.REPLICAS, registry -> replicasOf(registry, LASTING)))));
+        cluster.nodes.forEach(node ->
+                node.onLoop(runtime -> runtime.api().createTopic(topic, 0, 0, TopicSettings.DEFAULT, this::onAnswer)));
     }
 
-    /** The leader answers when it applies the change, so its registry shows the state right after it. */
-    private void check(
-            UncheckedNode leader, Result<?> result, Limit limit, ToLongFunction<MetadataStateMachine> count) {
+    private void onAnswer(Result<?> result) {
         if (result.isRefusedAs(Refusal.Reason.LIMIT_REACHED)) {
             cluster.sightings.met(RareState.NAMESPACE_REACHED_LIMIT);
-        } else if (result instanceof Result.Ok<?>) {
-            MetadataStateMachine registry = leader.sources().orElseThrow().registry();
+        }
+    }
+
+    /** Checks each entry that the node applies. When a change is answered, a later one may have lowered the limit. */
+    ReplicaObserver observerOf(UncheckedNode node) {
+        return new ReplicaObserver() {
+            /** The amounts before the next entry; empty if they are not known. */
+            private final Map<Limit, Long> held = new EnumMap<>(Limit.class);
+
+            @Override
+            public void onOpened(long groupId, NodeId member, Membership membership) {
+                forget(groupId);
+            }
+
+            @Override
+            public void onRestored(long groupId, EntryId last) {
+                forget(groupId);
+            }
+
+            private void forget(long groupId) {
+                if (groupId == GroupName.METADATA.groupId()) {
+                    held.clear();
+                }
+            }
+
+            @Override
+            public void onApplied(long groupId, LogEntry entry) {
+                if (groupId == GroupName.METADATA.groupId()) {
+                    node.sources().ifPresentOrElse(sources -> check(sources.registry(), held), held::clear);
+                }
+            }
+        };
+    }
+
+    private static void check(MetadataStateMachine registry, Map<Limit, Long> held) {
+        for (Limit limit : List.of(Limit.REPLICAS, Limit.RULES)) {
+            long now = limit == Limit.RULES ? rulesOf(registry) : replicasOf(registry, LASTING);
             long most = rowOf(registry, LASTING).map(row -> row.limit(limit)).orElse(0L);
-            long held = count.applyAsLong(registry);
             Violation.require(
-                    most == 0 || held <= most,
+                    most == 0 || now <= most || now <= held.getOrDefault(limit, now),
                     Invariant.WITHIN_ITS_LIMITS,
                     "%s has grown to %d %s of %d",
                     LASTING,
-                    held,
+                    now,
                     limit.label(),
                     most);
+            held.put(limit, now);
         }
     }
 
