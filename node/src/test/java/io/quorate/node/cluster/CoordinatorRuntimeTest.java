@@ -3,6 +3,7 @@ package io.quorate.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.ReplicatedCounter.Add;
 import io.quorate.node.cluster.ReplicatedCounter.Leader;
@@ -19,6 +20,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -99,6 +102,54 @@ class CoordinatorRuntimeTest {
 
         assertEquals(5, first.value());
         assertEquals(7, second.value());
+    }
+
+    @Test
+    @DisplayName("lets the commands of many turns share one entry while its log is slow, and keeps their order")
+    void slowLog() {
+        VirtualNode leader = firstLeader();
+        add(leader, 0).value();
+        long before = entriesOf(leader);
+        leader.hangDisk();
+
+        List<Answer<Long>> answers = sendOneInEachTurn(leader, 50);
+        leader.unhangDisk();
+
+        cluster.await("all answers", () -> answers.stream().allMatch(Answer::isThere));
+        assertEquals(
+                LongStream.rangeClosed(1, 50).boxed().toList(),
+                answers.stream().map(Answer::value).toList());
+        assertEquals(before + 8 + 1, entriesOf(leader));
+    }
+
+    @Test
+    @DisplayName("refuses the commands that wait for an entry as without effect, when its leadership ends")
+    void waitingAtTheEnd() {
+        VirtualNode leader = firstLeader();
+        cluster.network().isolate(leader.id());
+
+        List<Answer<Long>> answers = sendOneInEachTurn(leader, 9);
+
+        cluster.await("all answers", () -> answers.stream().allMatch(Answer::isThere));
+        assertEquals(Refusal.Reason.LEADERSHIP_LOST, answers.get(7).refusal().reason());
+        assertEquals(Refusal.Reason.NO_LEADER, answers.get(8).refusal().reason());
+    }
+
+    private List<Answer<Long>> sendOneInEachTurn(VirtualNode node, int commands) {
+        Leader leader = runtimes.get(node).serving().values().iterator().next();
+        List<Answer<Long>> answers =
+                Stream.generate(Answer<Long>::new).limit(commands).toList();
+        for (Answer<Long> answer : answers) {
+            leader.log().submit(new Add(false, 1), answer::take);
+            cluster.run(1);
+        }
+        return answers;
+    }
+
+    private static long entriesOf(VirtualNode node) {
+        return node.api().view().localGroups().stream()
+                .mapToLong(GroupView::lastIndex)
+                .sum();
     }
 
     @Test

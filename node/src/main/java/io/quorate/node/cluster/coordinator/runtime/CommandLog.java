@@ -24,7 +24,8 @@ import java.util.function.Supplier;
 
 /**
  * A coordinator's access to its Raft group, for one term. The commands of one turn of the event loop become one entry.
- * Event loop only.
+ * While the log is slow, those of many turns do, because clients' retries could otherwise add entries faster than they
+ * are committed. Event loop only.
  *
  * <p>The leader's whole state goes before the first command of its term. After an accepted loss, only some replicas may
  * remember the lost entries, and no replica can tell. They would then disagree about the results of later commands.
@@ -36,12 +37,15 @@ public final class CommandLog<C, E> {
     /** A turn with more commands than this gets several entries. */
     private static final int ENTRY_BYTES = 256 << 10;
 
+    /** While this many entries are unanswered, commands wait unless they fill an entry. */
+    private static final int ENTRIES_UNDER_WAY = 8;
+
     private static final long RETRY_MILLIS = 50;
 
     /** A command whose entry is applied. */
     public record Applied<C, E>(C command, Result<E> result, Consumer<Result<E>> answer) {}
 
-    private record Waiting<C, E>(C command, Consumer<Result<E>> answer) {}
+    private record Waiting<C, E>(C command, Payload encoded, Consumer<Result<E>> answer) {}
 
     private final Replica replica;
     private final long term;
@@ -56,6 +60,9 @@ public final class CommandLog<C, E> {
     private final ArrayDeque<C> unstated = new ArrayDeque<>();
 
     private boolean restated;
+    private boolean isScheduled;
+    private long queuedBytes;
+    private int entriesUnderWay;
 
     <M extends StateMachine> CommandLog(
             Replica replica, Proposals<List<Result<E>>> proposals, CoordinatorType<M, C, E, ?> type, M machine) {
@@ -69,23 +76,51 @@ public final class CommandLog<C, E> {
 
     /** Answers when the command is committed and applied, and never before this call returns. */
     public void submit(C command, Consumer<Result<E>> answer) {
-        if (queued.isEmpty()) {
+        Payload encoded = encoder.apply(command);
+        queued.add(new Waiting<>(command, encoded, answer));
+        queuedBytes += encoded.size();
+        scheduleIfDue();
+    }
+
+    private boolean isEntryDue() {
+        return !queued.isEmpty() && (entriesUnderWay < ENTRIES_UNDER_WAY || queuedBytes >= ENTRY_BYTES);
+    }
+
+    private void scheduleIfDue() {
+        if (!isScheduled && isEntryDue()) {
+            isScheduled = true;
             replica.context().loop().execute(this::proposeQueued);
         }
-        queued.add(new Waiting<>(command, answer));
     }
 
     private void proposeQueued() {
-        while (!queued.isEmpty()) {
-            List<Payload> commands = fillEntry(queued, Waiting::command);
-            List<Waiting<C, E>> batch = new ArrayList<>();
-            commands.forEach(taken -> batch.add(queued.remove()));
-            Consumer<Refusal> refuse =
-                    refusal -> batch.forEach(command -> command.answer().accept(new Result.Refused<>(refusal)));
+        isScheduled = false;
+        while (isEntryDue()) {
+            List<Payload> commands = fillEntry(queued, Waiting::encoded);
+            List<Waiting<C, E>> batch = take(commands.size());
             restate()
-                    .or(() -> offer(commands, outcome -> outcome.ifOkOrElse(results -> keep(batch, results), refuse)))
-                    .ifPresent(refuse);
+                    .or(() -> offer(commands, outcome -> onOutcome(batch, outcome)))
+                    .ifPresentOrElse(refusal -> refuse(batch, refusal), () -> entriesUnderWay++);
         }
+    }
+
+    private List<Waiting<C, E>> take(int commands) {
+        List<Waiting<C, E>> batch = new ArrayList<>();
+        while (batch.size() < commands) {
+            queuedBytes -= queued.element().encoded().size();
+            batch.add(queued.remove());
+        }
+        return batch;
+    }
+
+    private void onOutcome(List<Waiting<C, E>> batch, Result<List<Result<E>>> outcome) {
+        entriesUnderWay--;
+        scheduleIfDue();
+        outcome.ifOkOrElse(results -> keep(batch, results), refusal -> refuse(batch, refusal));
+    }
+
+    private void refuse(List<Waiting<C, E>> batch, Refusal refusal) {
+        batch.forEach(command -> command.answer().accept(new Result.Refused<>(refusal)));
     }
 
     private Optional<Refusal> restate() {
@@ -93,7 +128,7 @@ public final class CommandLog<C, E> {
             unstated.addAll(restatement.get());
         }
         while (!unstated.isEmpty()) {
-            List<Payload> commands = fillEntry(unstated, command -> command);
+            List<Payload> commands = fillEntry(unstated, encoder);
             Optional<Refusal> refusal = offer(commands, outcome -> {});
             if (refusal.isPresent()) {
                 return refusal;
@@ -104,12 +139,12 @@ public final class CommandLog<C, E> {
         return Optional.empty();
     }
 
-    /** Encodes the first commands, as many as go into one entry. */
-    private <T> List<Payload> fillEntry(Collection<T> items, Function<T, C> commandOf) {
+    /** Returns the first commands encoded, as many as go into one entry. */
+    private <T> List<Payload> fillEntry(Collection<T> items, Function<T, Payload> payloadOf) {
         List<Payload> commands = new ArrayList<>();
         int sizeBytes = 0;
         for (Iterator<T> rest = items.iterator(); rest.hasNext() && sizeBytes < ENTRY_BYTES; ) {
-            Payload encoded = encoder.apply(commandOf.apply(rest.next()));
+            Payload encoded = payloadOf.apply(rest.next());
             commands.add(encoded);
             sizeBytes += encoded.size();
         }
@@ -184,9 +219,10 @@ public final class CommandLog<C, E> {
         }
     }
 
-    /** Answers all proposed commands, because the leadership has ended. */
+    /** Answers all commands, because the leadership has ended. */
     void abandon() {
         answer(commands -> {});
         proposals.abandon();
+        refuse(take(queued.size()), moved());
     }
 }
