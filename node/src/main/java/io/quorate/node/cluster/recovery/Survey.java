@@ -205,10 +205,12 @@ final class Survey {
                 .filter(planned -> store.recovered().terms().last().term() <= life.getRestartedIn());
         unserved.ifPresent(planned -> reportAsBefore(planned, log));
         if (damage.isPresent()) {
+            boolean hasWholeBase = base.damagedOffset().isEmpty();
             long end = lastBehind(store, damage.get());
             // Only in memory. A plan must not choose a log on which its execution would fail.
             DamagedEntries.giveUp(store);
-            if (unserved.isEmpty()) {
+            // Another log may have the records of a damaged pack.
+            if (unserved.isEmpty() && hasWholeBase) {
                 reportEnd(store.recovered().terms(), end, log);
             }
             if (!base.catchUp(store, true)) {
