@@ -73,6 +73,10 @@ final class StatusReport {
         }
         Optional<String> doubt =
                 round.withoutTopics().map(peer -> "; " + OUTDATED + ": ask node " + peer + ", which knows more");
+        if (doubt.isPresent() && health.level() == Health.Level.HEALTHY) {
+            // A script takes that level as permission to stop a node, and does not read the sentence.
+            health = new Health(Health.Level.DEGRADED, "degraded: no problem is known");
+        }
         tally.zones.ifPresent(zones -> addZones(zones, doubt.isPresent()));
         cluster.archive().ifPresent(archive -> status.getArchiveBuilder()
                 .setUrl(archive.newest().getUrl())

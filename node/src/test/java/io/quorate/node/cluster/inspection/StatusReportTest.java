@@ -238,6 +238,18 @@ class StatusReportTest {
     }
 
     @Test
+    @DisplayName("is not healthy if the topics of a peer that knows more are missing")
+    void healthOfOutdatedTopics() {
+        cluster(1);
+        assertEquals(Health.HEALTH_HEALTHY, status().getHealth());
+
+        silent.add(3);
+
+        assertEquals(Health.HEALTH_DEGRADED, status().getHealth());
+        assertTrue(status().getSentence().startsWith("degraded: no problem is known; "), status().getSentence());
+    }
+
+    @Test
     @DisplayName("promises nothing about zones if the topics of a peer that knows more are missing")
     void zonesOfOutdatedTopics() {
         cluster(1);
