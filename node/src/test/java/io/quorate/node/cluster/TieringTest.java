@@ -357,6 +357,26 @@ class TieringTest {
     }
 
     @Test
+    @DisplayName("loses its trimmed packs in the archive, also if its base names them until they have expired")
+    void baseDropsPacksLate() {
+        create(1, EAGER);
+        write(300);
+        awaitAllRemote();
+        String key = archived.log(topic.groupId)
+                .shelf()
+                .keyOfPack(manifest().packs().get(0).location().orElseThrow());
+        VirtualNode node = topic.leader();
+        node.holdBackground(0);
+        cluster.trim(TABLE, topic.nextOffset()).value();
+        cluster.run(2 * ArchivedCluster.KEEP_MILLIS);
+        assertTrue(archived.bucket.objects.containsKey(key));
+
+        node.releaseBackground();
+
+        topic.await("the pack to go", () -> !archived.bucket.objects.containsKey(key));
+    }
+
+    @Test
     @DisplayName("is compacted later without its aborted records, and no deleted key comes back")
     void compactedLater() {
         create(3, EAGER.with(TopicSetting.DELETE_RETENTION_MS, 1L).with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.0));

@@ -12,6 +12,7 @@ import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.TermStarts;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -73,6 +74,9 @@ final class Archiver {
     private boolean mayHaveObsolete;
     private String lastDeletedBy = "";
     private long lastDeletedMillis;
+
+    /** The obsolete packs that the last deletion has left, because the replica's base still named them. */
+    private Set<StepName> spared = Set.of();
 
     /** True from the request for the node's turn to the end of the step, or of the pause after a failure. */
     private boolean isBusy;
@@ -324,7 +328,7 @@ final class Archiver {
         succeed();
     }
 
-    /** The newest of the manifest and its ancestors that has expired, unless a deletion has gone by it. */
+    /** The newest of the manifest and its ancestors that has expired, unless a deletion by it has nothing left to do. */
     private Optional<ArchiveManifest.Ancestor> expired() {
         long before = node.expiredBefore();
         return manifest.lineage().stream()
@@ -332,7 +336,8 @@ final class Archiver {
                 // A restore cannot use it until then. The times say the same only while the clocks agree.
                 .filter(each -> each.lastIndex() <= archivedIndex)
                 .reduce((older, newer) -> newer)
-                .filter(each -> !each.name().equals(lastDeletedBy));
+                .filter(each ->
+                        !each.name().equals(lastDeletedBy) || (!spared.isEmpty() && !held().containsAll(spared)));
     }
 
     private Optional<Runnable> deletion() {
@@ -344,24 +349,36 @@ final class Archiver {
     }
 
     /** Every later base descends from the one that all members hold now, or takes its packs from a later manifest. */
-    private void delete(String oldest) {
+    private Set<StepName> held() {
         Set<StepName> held = new TreeSet<>();
         replica.base().manifest().packs().forEach(pack -> pack.location().ifPresent(at -> held.add(at.step())));
+        return held;
+    }
+
+    private void delete(String oldest) {
+        Set<StepName> held = held();
         BucketShelf shelf = leader.shelf();
         leader.onBucket(
                 () -> {
                     ArchivedLog all = ArchivedLog.list(shelf);
+                    Set<StepName> left = new TreeSet<>();
                     // An earlier leader with a later clock may have deleted that manifest too.
                     if (all.manifests().stream().anyMatch(item -> item.name().equals(oldest))) {
-                        shelf.delete(all.obsoleteAfter(ArchiveManifest.get(shelf, oldest)).stream()
+                        List<ArchivedLog.Item> obsolete = all.obsoleteAfter(ArchiveManifest.get(shelf, oldest));
+                        obsolete.stream()
+                                .map(item -> item.at().step())
+                                .filter(held::contains)
+                                .forEach(left::add);
+                        shelf.delete(obsolete.stream()
                                 .filter(item -> !held.contains(item.at().step()))
                                 .map(ArchivedLog.Item::name)
                                 .toList());
                     }
-                    return oldest;
+                    return left;
                 },
-                name -> {
-                    lastDeletedBy = name;
+                left -> {
+                    lastDeletedBy = oldest;
+                    spared = left;
                     lastDeletedMillis = time.millis();
                     succeed();
                 },
