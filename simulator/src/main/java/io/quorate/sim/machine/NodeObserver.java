@@ -35,6 +35,9 @@ final class NodeObserver implements ReplicaObserver {
     private final Runnable onOpened;
     private final Consumer<Throwable> onThrown;
     private final Set<Long> led = new TreeSet<>();
+
+    /** By group id: the damage for which the replica was last quarantined. */
+    private final Map<Long, Damage> damages = new TreeMap<>();
     private final Map<Long, NodeId> members = new TreeMap<>();
 
     /**
@@ -86,6 +89,7 @@ final class NodeObserver implements ReplicaObserver {
     public void onQuarantined(long groupId, NodeId member, Damage damage) {
         // A replica that starts with damage may take a base before it is opened.
         members.put(groupId, member);
+        damages.put(groupId, damage);
         world.trace().fold("quarantined " + id + damage);
         note("g" + groupId + " is quarantined: " + damage);
         world.sightings().met(RareState.REPLICA_QUARANTINED);
@@ -117,8 +121,10 @@ final class NodeObserver implements ReplicaObserver {
         world.verdict().judge(() -> {
             GroupOracle oracle = world.checker().oracle(groupId);
             int position = oracle.recordsPosition(lost.firstOffset());
-            if (position < 0 && lost.firstOffset() == lost.nextOffset()) {
-                // The replica has given up only an end of its log behind the committed records.
+            Damage damage = damages.get(groupId);
+            boolean keepsItsEnd = damage != null && !damage.isOpenEnded();
+            if (lost.firstOffset() == lost.nextOffset() && (position < 0 || keepsItsEnd)) {
+                // The replica has given up only an end behind the committed records, or has found a copy in a journal.
                 return;
             }
             // The simulated rot spares headers and hits one entry, so it hides no offsets that a replica must skip.
