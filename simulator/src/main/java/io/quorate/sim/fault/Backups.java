@@ -6,6 +6,7 @@ import io.quorate.logstore.Stamp;
 import io.quorate.logstore.Stamps;
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.raft.log.NodeId;
@@ -212,12 +213,28 @@ public final class Backups {
 
     private void await(SimulatedNode node, Runnable then) {
         time.schedule(millis(LOOK_AGAIN_MILLIS), "operator-looks", () -> {
-            if (node.isBarred()) {
+            if (node.isBarred() || isNamedOnlyByPeers(node)) {
                 then.run();
             } else if (node.isStale()) {
                 await(node, then);
             }
         });
+    }
+
+    /** Too few nodes of the earlier cluster may be left to outnumber its directory. The status must show it then. */
+    private boolean isNamedOnlyByPeers(SimulatedNode stale) {
+        int known = earlierDisks.size();
+        List<SimulatedNode> left = nodes.stream()
+                .limit(known)
+                .filter(peer -> !peer.equals(stale) && peer.isInService())
+                .toList();
+        return known - left.size() > known / 2
+                && nodes.stream()
+                        .filter(peer -> !peer.isStale())
+                        .flatMap(peer -> peer.api().stream())
+                        .flatMap(api -> api.viewOf("").nodes().stream())
+                        .anyMatch(seen ->
+                                seen.nodeId() == stale.id().value() && seen.standing() == ClusterView.Standing.LOST);
     }
 
     private static long millis(long millis) {

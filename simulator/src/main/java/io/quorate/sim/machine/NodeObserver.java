@@ -38,6 +38,7 @@ final class NodeObserver implements ReplicaObserver {
 
     /** By group id: the damage for which the replica was last quarantined. */
     private final Map<Long, Damage> damages = new TreeMap<>();
+
     private final Map<Long, NodeId> members = new TreeMap<>();
 
     /**
