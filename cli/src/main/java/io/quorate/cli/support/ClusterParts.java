@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.support;
 
+import io.quorate.cli.base.Pause;
 import io.quorate.cli.bundle.BundleWriter;
 import io.quorate.cli.bundle.Part;
 import io.quorate.cli.cluster.StatusVerb;
@@ -36,12 +37,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** Adds what the running nodes say to a bundle. No call that it makes returns records, users or credentials. */
 final class ClusterParts {
     private static final int MAX_LISTED_GROUPS = 1_000;
     private static final int MAX_DESCRIBED_GROUPS = 100;
+
+    /** A coordinator does not answer while its leadership moves, which also happens in a healthy cluster. */
+    private static final long HAND_OVER_NANOS = 1_000_000_000;
+
+    private static final int ASK_AGAIN_MILLIS = 100;
 
     private final BundleWriter bundle;
     private final NodeCalls calls;
@@ -145,15 +152,29 @@ final class ClusterParts {
                         .count()))
                 .orElseThrow()
                 .getNodeId();
-        calls.ask(
-                        node,
-                        "the consumer groups",
-                        InspectionServiceGrpc.getListGroupSummariesMethod(),
-                        ListGroupSummariesRequest.newBuilder()
-                                .setSort(ListOrder.LIST_ORDER_LAG)
-                                .setLimit(MAX_LISTED_GROUPS)
-                                .build())
-                .ifPresent(this::addGroups);
+        long start = System.nanoTime();
+        Optional<ListGroupSummariesResponse> list = listGroups(node);
+        while (list.filter(some -> some.getMissingCoordinators() > 0).isPresent()
+                && System.nanoTime() - start < HAND_OVER_NANOS) {
+            Pause.millis(ASK_AGAIN_MILLIS);
+            Optional<ListGroupSummariesResponse> again = listGroups(node);
+            if (again.isEmpty()) {
+                break;
+            }
+            list = again;
+        }
+        list.ifPresent(this::addGroups);
+    }
+
+    private Optional<ListGroupSummariesResponse> listGroups(int node) {
+        return calls.ask(
+                node,
+                "the consumer groups",
+                InspectionServiceGrpc.getListGroupSummariesMethod(),
+                ListGroupSummariesRequest.newBuilder()
+                        .setSort(ListOrder.LIST_ORDER_LAG)
+                        .setLimit(MAX_LISTED_GROUPS)
+                        .build());
     }
 
     private void addGroups(ListGroupSummariesResponse list) {
