@@ -143,7 +143,7 @@ class LargeSurveyTest {
             assertEquals(ExitCode.PRECONDITION, ran.exitCode(), ran::toString);
             assertTrue(ran.err().contains(DirectoryAdvice.AFTER_LOST_MEMBERS), ran::err);
             assertEquals(2, ran.err().split("node 1 first", -1).length, ran::err);
-            assertTrue(ran.err().contains("quorate recover --help"), ran::err);
+            assertTrue(ran.err().contains("only if a node does not answer"), ran::err);
         }
     }
 

@@ -13,7 +13,6 @@ import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.grpc.DirectChannels;
-import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.TransactionApi;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
@@ -204,14 +203,11 @@ final class AcceptLossVerb extends ClientVerb {
                 refusals.add(String.valueOf(refused.getMessage()));
             }
         }
-        String why = String.join("; another replica says: ", refusals);
         throw new CliException(
                 ExitCode.PRECONDITION,
                 "CHANGE_REFUSED",
-                why,
-                why.contains(DirectoryAdvice.AFTER_LOST_MEMBERS)
-                        ? "quorate recover --help shows the steps"
-                        : "--gone ID names a node that will never answer",
+                String.join("; another replica says: ", refusals),
+                "only if a node does not answer, and never will, name it with --gone ID",
                 null);
     }
 
