@@ -166,7 +166,7 @@ class LostEntryTest {
         int start = allChanges().positions().get(0);
         // The journal then has no young entries, which would outlive the damage.
         holders.forEach(RotBeforeYoungTest::restartSettled);
-        int end = holders.get(0).disk().contents(SEGMENT).length;
+        int end = holders.stream().mapToInt(LostEntryTest::segmentBytes).max().orElseThrow();
         Place rest = new Place("the end", IntStream.range(start, end).boxed().toList(), true);
 
         restartDamaged(holders.subList(0, 2), rest);
@@ -190,10 +190,16 @@ class LostEntryTest {
 
     private void restartDamaged(List<VirtualNode> holders, Place place) {
         holders.stream().filter(VirtualNode::isUp).forEach(VirtualNode::kill);
-        holders.forEach(node -> place.positions().forEach(at -> node.disk().corrupt(SEGMENT, at, 0xff)));
+        holders.forEach(node -> place.positions().stream()
+                .filter(at -> at < segmentBytes(node))
+                .forEach(at -> node.disk().corrupt(SEGMENT, at, 0xff)));
         holders.forEach(VirtualNode::start);
         cluster.awaitReady();
         cluster.run(6_000);
+    }
+
+    private static int segmentBytes(VirtualNode node) {
+        return node.disk().contents(SEGMENT).length;
     }
 
     private void assertServes(List<StoredBatch> before) {
