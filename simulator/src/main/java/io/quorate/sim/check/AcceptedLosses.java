@@ -40,6 +40,11 @@ public final class AcceptedLosses {
         lost.put(entry.index(), entry);
     }
 
+    /** Whether the entry has rotted in the segments of all replicas. */
+    public boolean isLost(long index) {
+        return lost.containsKey(index);
+    }
+
     /** Checks and records the marker with which a replica has replaced an entry. */
     public void onAccepted(LogEntry marker) {
         LogEntry written = lost.get(marker.index());

@@ -123,8 +123,9 @@ final class NodeObserver implements ReplicaObserver {
             GroupOracle oracle = world.checker().oracle(groupId);
             int position = oracle.recordsPosition(lost.firstOffset());
             Damage damage = damages.get(groupId);
-            boolean keepsItsEnd = damage != null && !damage.isOpenEnded();
-            if (lost.firstOffset() == lost.nextOffset() && (position < 0 || keepsItsEnd)) {
+            boolean mayBeInJournal =
+                    damage != null && !damage.isOpenEnded() && oracle.losses().isLost(damage.firstIndex());
+            if (lost.firstOffset() == lost.nextOffset() && (position < 0 || mayBeInJournal)) {
                 // The replica has given up only an end behind the committed records, or has found a copy in a journal.
                 return;
             }
