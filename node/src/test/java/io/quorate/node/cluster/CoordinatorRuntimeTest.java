@@ -2,6 +2,7 @@
 package io.quorate.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.Refusal;
@@ -120,6 +121,29 @@ class CoordinatorRuntimeTest {
                 LongStream.rangeClosed(1, 50).boxed().toList(),
                 answers.stream().map(Answer::value).toList());
         assertEquals(before + 8 + 1, entriesOf(leader));
+    }
+
+    @Test
+    @DisplayName("refuses waiting commands as soon as they fill an entry for which its slow log has no room")
+    void fullEntry() {
+        VirtualNode node = firstLeader();
+        cluster.network().isolate(node.id());
+        sendOneInEachTurn(node, 8);
+        Leader leader = runtimes.get(node).serving().values().iterator().next();
+        Add command = new Add(false, Long.MAX_VALUE);
+        int commandBytes = new ReplicatedCounter().encode(command).size();
+        Answer<Long> first = new Answer<>();
+
+        leader.log().submit(command, first::take);
+        for (int bytes = 2 * commandBytes; bytes < 256 << 10; bytes += commandBytes) {
+            leader.log().submit(command, result -> {});
+        }
+        cluster.run(1);
+        assertFalse(first.isThere());
+
+        leader.log().submit(command, result -> {});
+        cluster.run(1);
+        assertEquals(Refusal.Reason.OVERLOADED, first.refusal().reason());
     }
 
     @Test
