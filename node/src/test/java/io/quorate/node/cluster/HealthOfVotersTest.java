@@ -17,6 +17,7 @@ import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.message.AppendRequest;
 import io.quorate.v1.ClusterStatus;
 import io.quorate.v1.DescribeClusterResponse;
 import java.util.List;
@@ -98,6 +99,25 @@ class HealthOfVotersTest {
             assertFalse(sentence.startsWith("healthy"), sentence);
             cluster.run(50);
         }
+    }
+
+    @Test
+    @DisplayName("is unavailable after a restart while the registry has a leader, but no node knows the topics")
+    void registryNotReplayed() {
+        cluster.topic("orders");
+        cluster.all().forEach(VirtualNode::kill);
+        cluster.network()
+                .delay(
+                        message ->
+                                message instanceof PeerMessage.ForGroup raft && raft.message() instanceof AppendRequest,
+                        100);
+        cluster.all().forEach(VirtualNode::start);
+
+        cluster.await("the topic", () -> {
+            boolean isKnown = views().values().stream().anyMatch(view -> view.getTopicsCount() > 0);
+            assertTrue(isKnown || sentenceOfViews().startsWith("unavailable"), this::sentenceOfViews);
+            return isKnown;
+        });
     }
 
     @Test

@@ -162,8 +162,9 @@ public final class MetadataService implements ReplicaListener {
         return reconciler.nodesOfMembers();
     }
 
+    /** Names no leader before the registry is recovered, because a status without the topics would look healthy. */
     public ClusterView.GroupView view() {
-        return namesLostLeader() ? replica.view(0).withoutLeader() : replica.view(0);
+        return namesLostLeader() || !isRecovered() ? replica.view(0).withoutLeader() : replica.view(0);
     }
 
     /**
