@@ -291,6 +291,7 @@ final class AdmittedNode {
                 locator::leaderOf,
                 seams.prng(),
                 (long) settings.tickMillis() * settings.raft().electionTimeoutTicks());
+        replicas.campaigns().holdBelow(life.get().groupId(), () -> metadata().replica());
         metadata = openRegistry(context, registryLog, known, contacts, guard, seams.prng());
         metadata.startGroupIdsAt(() -> life.get().groupId());
 
@@ -331,8 +332,8 @@ final class AdmittedNode {
                 usage,
                 warnings);
         missingLogs = new MissingLogs(life, replicas.reports(), warnings);
-        replicas.campaigns().holdBelow(life.get().groupId());
-        firstLeaders = new FirstLeaders(self, replicas.campaigns(), this::registry, questions, peers);
+        firstLeaders = new FirstLeaders(
+                self, replicas.campaigns(), this::registry, contacts::others, questions, peers, warnings);
         balancer = host.newBalancer(
                 () -> gossip.changes() + metadata.appliedIndex(),
                 node -> registry().maintenance().isDrained(node.value()));
@@ -422,14 +423,15 @@ final class AdmittedNode {
 
     private MetadataService openRegistry(
             ReplicaContext context, GroupLog log, KnownPeers known, Contacts contacts, PeerGuard guard, Prng prng) {
-        Function<GroupLog, RaftCore> cores = recovered -> contradicted.restrain(
-                GroupName.METADATA.groupId(),
-                new RaftCore(
-                        settings.raft(),
-                        MemberId.of(settings.nodeId(), known.admission().getAsInt()),
-                        recovered.membershipHistory(new Membership(known.founders())),
-                        recovered.store().recovered(),
-                        prng.split()));
+        Function<GroupLog, RaftCore> cores = recovered -> replicas.campaigns()
+                .restrain(
+                        GroupName.METADATA.groupId(),
+                        new RaftCore(
+                                settings.raft(),
+                                MemberId.of(settings.nodeId(), known.admission().getAsInt()),
+                                recovered.membershipHistory(new Membership(known.founders())),
+                                recovered.store().recovered(),
+                                prng.split()));
         return new MetadataService(
                 loop,
                 time,
@@ -712,9 +714,7 @@ final class AdmittedNode {
     // ---- moves
 
     private void advanceMoves() {
-        if (earlier.isRegistryCurrent()) {
-            firstLeaders.compare();
-        }
+        firstLeaders.compare(earlier.isRegistryCurrent());
         if (!registry().movingGroups().isEmpty()) {
             replicas.driveMembers((groupId, placement) -> {
                 gossip.settled(groupId, placement);

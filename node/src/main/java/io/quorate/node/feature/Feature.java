@@ -128,7 +128,7 @@ public enum Feature {
      */
     BREAKS_FOR_GROUPS(3),
 
-    /** After a break, the nodes of a partition compare their copies before an election. They too ask before it is on. */
+    /** After a break, the nodes of a group compare their copies before an election. They too ask before it is on. */
     RESTORED_COPIES(3),
 
     /** The registry has users with a foreign name, such as the subject of a certificate. Forwarded calls encode it. */

@@ -6,6 +6,7 @@ import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.PreVoteRequest;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -31,6 +32,7 @@ final class VirtualNetwork {
     private ToLongFunction<PeerMessage> delayNanos = message -> DELAY_NANOS;
     private BiPredicate<NodeId, PeerMessage> dropped = (from, message) -> false;
     private BiPredicate<NodeId, PeerMessage> droppedTo = (to, message) -> false;
+    private List<NodeId> raftSide = List.of();
     /** Rewrites messages in transit, for example to imitate another release. */
     interface Dialect {
         PeerMessage speak(NodeId from, NodeId to, PeerMessage message);
@@ -58,6 +60,11 @@ final class VirtualNetwork {
         droppedTo = lost;
     }
 
+    /** Drops Raft's messages between these nodes and the others. Replaces the previous rule. */
+    void splitRaft(List<VirtualNode> side) {
+        raftSide = side.stream().map(VirtualNode::id).toList();
+    }
+
     /** Delays the messages that match, so that others overtake them. Replaces the previous rule. */
     void delay(Predicate<PeerMessage> slow, long millis) {
         delayNanos = message -> slow.test(message) ? millis * 1_000_000 : DELAY_NANOS;
@@ -78,6 +85,7 @@ final class VirtualNetwork {
     private boolean isLost(NodeId from, NodeId to, PeerMessage message) {
         return dropped.test(from, message)
                 || droppedTo.test(to, message)
+                || (message instanceof PeerMessage.ForGroup && raftSide.contains(from) != raftSide.contains(to))
                 || (barred.contains(from)
                         && message instanceof PeerMessage.ForGroup sent
                         && sent.groupId() == GroupName.METADATA.groupId()

@@ -12,7 +12,6 @@ import io.quorate.node.cluster.restore.ClusterRestore;
 import io.quorate.node.cluster.restore.RestorePoint;
 import io.quorate.node.cluster.restore.RestoreRequest;
 import io.quorate.node.replication.bucket.Bucket;
-import io.quorate.node.replication.group.GroupName;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.machine.MachineDisk;
@@ -34,14 +33,12 @@ import java.util.function.LongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Backs up, restores, adopts, settles and recovers the directories of stopped nodes, and tells the clients of each break. */
 final class OfflineCommands {
     private static final Path DIRECTORY = MachineDisk.DATA_DIRECTORY;
     private static final Pattern UNNAMED = Pattern.compile("nodes \\[([0-9, ]+)] have no report");
     private static final int STOP_MILLIS = 2_000;
-    private static final int ELECTED_WITHIN_MILLIS = 5_000;
 
     /** How long a cluster stays off for a restore or a recovery: with a script, by hand, and overnight. */
     private static final List<Integer> OFF_MILLIS = List.of(5_000, 60_000, 36_000_000);
@@ -68,9 +65,6 @@ final class OfflineCommands {
 
     private final List<Shelf> backups = new ArrayList<>();
     private final List<Shelf> restored = new ArrayList<>();
-
-    /** The backups whose copies of the registry could elect two leaders. The nodes do not compare those copies. */
-    private final List<Shelf> withRivalRegistries = new ArrayList<>();
 
     /** The disks that all nodes had before each recovery. */
     private final List<Shelf> beforeRecoveries = new ArrayList<>();
@@ -129,11 +123,7 @@ final class OfflineCommands {
         ClusterClients.Promises promises = clients.promises();
         int changes = voters.changes();
         Map<Integer, SimulatedDisk> copies = new LinkedHashMap<>();
-        List<List<NodeId>> electorates = new ArrayList<>();
         for (UncheckedNode node : cluster.some(withDirectory().size(), withDirectory())) {
-            node.replica(GroupName.METADATA.groupId())
-                    .ifPresent(registry ->
-                            electorates.addAll(registry.raft().membership().electorates()));
             stop(node);
             cluster.note(node.id(), "is backed up");
             copies.put(node.id(), node.disk().copy(cluster.prng.nextLong()));
@@ -148,15 +138,6 @@ final class OfflineCommands {
                 isConsistent
                         ? new Shelf(copies, clients.withoutDeletedTopics(promises), Set.of())
                         : new Shelf(copies, ClusterClients.Promises.NONE, all));
-        if (electorates.stream().anyMatch(one -> electorates.stream().anyMatch(other -> areRivals(one, other)))) {
-            withRivalRegistries.add(backups.get(backups.size() - 1));
-        }
-    }
-
-    /** Whether two sets of voters have majorities that do not overlap. */
-    private static boolean areRivals(List<NodeId> one, List<NodeId> other) {
-        return one.size() / 2 + other.size() / 2 + 2
-                <= Stream.concat(one.stream(), other.stream()).distinct().count();
     }
 
     boolean hasBackup() {
@@ -178,22 +159,7 @@ final class OfflineCommands {
         clients.goBackTo(backup.promises());
         cluster.sightings.met(restored.contains(backup) ? RareState.BACKUP_RESTORED_AGAIN : RareState.BACKUP_RESTORED);
         restored.add(backup);
-        if (withRivalRegistries.contains(backup)) {
-            startNewestFirst(backup);
-        } else {
-            startInAnyOrder(withDirectory());
-        }
-    }
-
-    /** The order that the manual demands after a rolling backup. */
-    private void startNewestFirst(Shelf backup) {
-        List<UncheckedNode> oldestFirst = backup.disks().keySet().stream()
-                .map(id -> cluster.nodes.get(id - 1))
-                .toList();
-        int minority = (oldestFirst.size() - 1) / 2;
-        startInAnyOrder(oldestFirst.subList(minority, oldestFirst.size()));
-        work.accept(ELECTED_WITHIN_MILLIS);
-        startInAnyOrder(oldestFirst.subList(0, minority));
+        startInAnyOrder(withDirectory());
     }
 
     /** Adopts the directory of one node while the others run, as after a move to another volume. */

@@ -3,6 +3,7 @@ package io.quorate.node.cluster.recovery;
 
 import io.quorate.internal.v1.ReplicaCopies;
 import io.quorate.internal.v1.ReplicaCopy;
+import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.ask.Questions;
@@ -10,6 +11,7 @@ import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.HeldCampaigns;
 import io.quorate.raft.log.NodeId;
@@ -20,10 +22,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * Lets only one side of a restored partition elect a leader. Raft relies on logs of one moment, and the copies of a
+ * Lets only one side of a restored group elect a leader. Raft relies on logs of one moment, and the copies of a
  * rolling backup are not:
  *
  * <ol>
@@ -40,17 +44,25 @@ public final class FirstLeaders {
     private static final ProtobufKind<ReplicaCopies, ReplicaCopies> KIND =
             new ProtobufKind<>(13, ReplicaCopies.parser(), ReplicaCopies.parser());
 
-    /** The partitions of one round. */
+    private static final long REGISTRY = GroupName.METADATA.groupId();
+    private static final String WARNING = "restored registry";
+
+    /** The groups of one round. */
     private static final int SLICE = 2_000;
 
     /** A node may be up and unable to open its logs. After so many questions in vain, it counts as one that starts later. */
     private static final int MAX_UNANSWERED = 10;
 
+    /** The registry is compared right after the start. So many calls leave the nodes that run the time to connect. */
+    private static final int CALLS_TO_CONNECT = 10;
+
     private final NodeId self;
     private final HeldCampaigns held;
     private final Supplier<MetadataStateMachine> registry;
+    private final Supplier<List<NodeId>> otherNodes;
     private final Questions questions;
     private final Peers peers;
+    private final NodeWarnings warnings;
 
     /** By group id and member: the copies on other nodes, for as long as the replica here is held. */
     private final Map<Long, Map<NodeId, RestoredCopy>> others = new TreeMap<>();
@@ -59,17 +71,23 @@ public final class FirstLeaders {
     /** By node: the questions in a row that it has not answered. */
     private final Map<NodeId, Integer> unanswered = new TreeMap<>();
 
+    private long calls;
+
     public FirstLeaders(
             NodeId self,
             HeldCampaigns held,
             Supplier<MetadataStateMachine> registry,
+            Supplier<List<NodeId>> otherNodes,
             Questions questions,
-            Peers peers) {
+            Peers peers,
+            NodeWarnings warnings) {
         this.self = self;
         this.held = held;
         this.registry = registry;
+        this.otherNodes = otherNodes;
         this.questions = questions;
         this.peers = peers;
+        this.warnings = warnings;
         KIND.register(questions, (request, answer) -> {
             note(request);
             answer.accept(new Result.Ok<>(describe(request.getCopiesList().stream()
@@ -78,19 +96,23 @@ public final class FirstLeaders {
         });
     }
 
-    /** Begins a round, unless one is under way. Call it regularly, once the registry is current. */
-    public void compare() {
+    /** Begins a round, unless one is under way. Call it regularly. Partitions wait until the registry is current. */
+    public void compare(boolean isRegistryCurrent) {
+        calls++;
+        if (!held.has(REGISTRY)) {
+            warnings.clear(WARNING);
+        }
         if (!awaited.isEmpty()) {
             return;
         }
-        List<Long> groupIds = held.next(SLICE);
+        List<Long> groupIds = isRegistryCurrent
+                ? held.next(SLICE)
+                : Stream.of(REGISTRY).filter(held::has).toList();
         others.keySet().removeIf(groupId -> !held.has(groupId));
         Map<NodeId, List<Long>> shared = new TreeMap<>();
         for (long groupId : groupIds) {
-            registry.get().partition(groupId).stream()
-                    .flatMap(partition -> toAsk(partition).stream())
-                    .forEach(node -> shared.computeIfAbsent(node, first -> new ArrayList<>())
-                            .add(groupId));
+            toAsk(groupId).forEach(node -> shared.computeIfAbsent(node, first -> new ArrayList<>())
+                    .add(groupId));
         }
         Set<NodeId> answered = new TreeSet<>();
         awaited.addAll(shared.keySet());
@@ -113,10 +135,17 @@ public final class FirstLeaders {
         }));
     }
 
-    private List<NodeId> toAsk(PartitionState partition) {
-        return partition.holders().stream()
-                .map(MemberId::node)
-                .distinct()
+    private Stream<NodeId> nodesOf(long groupId) {
+        return groupId == REGISTRY
+                ? otherNodes.get().stream().filter(peers::takesPart)
+                : registry.get().partition(groupId).stream()
+                        .flatMap(partition -> partition.holders().stream())
+                        .map(MemberId::node)
+                        .distinct();
+    }
+
+    private List<NodeId> toAsk(long groupId) {
+        return nodesOf(groupId)
                 .filter(node -> !node.equals(self) && peers.takesPart(node))
                 .filter(node -> !runsOlderRelease(node))
                 .toList();
@@ -157,22 +186,60 @@ public final class FirstLeaders {
 
     private void decide(List<Long> groupIds, Set<NodeId> answered) {
         for (long groupId : groupIds) {
-            if (registry.get()
-                    .partition(groupId)
-                    .filter(partition -> answered.containsAll(toAsk(partition)) && mayCampaign(partition))
-                    .isPresent()) {
+            // An older release cannot tell of its copies, and a group must not stand still until it is upgraded.
+            if (answered.containsAll(toAsk(groupId))
+                    && (nodesOf(groupId).anyMatch(this::runsOlderRelease)
+                            || own(groupId)
+                                    .filter(copy -> mayCampaign(groupId, copy))
+                                    .isPresent())) {
                 held.release(groupId);
             }
         }
     }
 
-    /** An older release cannot tell of its copies, and a partition must not stand still until it is upgraded. */
-    private boolean mayCampaign(PartitionState partition) {
-        Map<NodeId, RestoredCopy> copies = others.getOrDefault(partition.groupId(), new TreeMap<>());
+    private boolean mayCampaign(long groupId, RestoredCopy own) {
+        Map<NodeId, RestoredCopy> copies = others.getOrDefault(groupId, new TreeMap<>());
+        if (groupId == REGISTRY) {
+            return mayLeadRegistry(own, copies);
+        }
+        return registry.get()
+                .partition(groupId)
+                .filter(partition -> mayLead(partition, own, copies))
+                .isPresent();
+    }
+
+    private static boolean mayLead(PartitionState partition, RestoredCopy own, Map<NodeId, RestoredCopy> copies) {
         copies.keySet().removeIf(member -> !partition.runs(member));
-        return partition.holders().stream().map(MemberId::node).anyMatch(this::runsOlderRelease)
-                || own(partition.groupId())
-                        .filter(copy -> copy.mayCampaign(copies, partition))
-                        .isPresent();
+        return own.mayCampaign(copies, partition.placement(), partition::runs);
+    }
+
+    private boolean mayLeadRegistry(RestoredCopy own, Map<NodeId, RestoredCopy> copies) {
+        // No node can be removed without the registry. A copy that was held compares again when its node is back.
+        copies.values().removeIf(copy -> copy.isHeld() && !peers.takesPart(MemberId.node(copy.member())));
+        // Only its own copies name the registry's members. So any voter may start, unless its node runs another member.
+        List<NodeId> told = Stream.concat(
+                        Stream.of(self), copies.keySet().stream().map(MemberId::node))
+                .toList();
+        Predicate<NodeId> mayStart = voter -> !told.contains(MemberId.node(voter));
+        boolean hasWaited = calls > CALLS_TO_CONNECT;
+        own.rivalBefore(copies, Integer.MAX_VALUE, mayStart)
+                .filter(rival -> hasWaited && rival.isHeld())
+                .ifPresentOrElse(this::warnOf, () -> warnings.clear(WARNING));
+        return (hasWaited || otherNodes.get().stream().allMatch(peers::takesPart))
+                && own.mayCampaign(copies, Integer.MAX_VALUE, mayStart);
+    }
+
+    private void warnOf(RestoredCopy rival) {
+        int node = MemberId.node(rival.member()).value();
+        List<Integer> voters = rival.membership().electorates().stream()
+                .flatMap(List::stream)
+                .map(voter -> MemberId.node(voter).value())
+                .distinct()
+                .sorted()
+                .toList();
+        warnings.raise(
+                WARNING,
+                "node " + node + " was restored with a newer registry, which waits for its voters " + voters
+                        + ": start them; if they have no copies, see `quorate recover --help`");
     }
 }

@@ -3,7 +3,6 @@ package io.quorate.node.cluster.recovery;
 
 import com.google.protobuf.ByteString;
 import io.quorate.internal.v1.ReplicaCopy;
-import io.quorate.node.cluster.metadata.TopicState.PartitionState;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.EntryId;
@@ -12,10 +11,11 @@ import io.quorate.raft.log.Payload;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of a partition after a restore, as its node describes it to the others.
+ * One replica of a group after a restore, as its node describes it to the others.
  *
  * @param canCampaign whether its membership lets it campaign
  * @param isHeld whether it still waits for {@link FirstLeaders}
@@ -25,14 +25,21 @@ record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean 
      * Whether this copy could win an election, and no rival comes before it.
      *
      * @param others by member: the other copies, as far as they are known
+     * @param placement the latest version of the members that the registry knows
+     * @param mayStart whether a voter that has not told of its copy may still start
      */
-    boolean mayCampaign(Map<NodeId, RestoredCopy> others, PartitionState partition) {
+    boolean mayCampaign(Map<NodeId, RestoredCopy> others, int placement, Predicate<NodeId> mayStart) {
         return canCampaign
                 && membership.hasQuorum(voter -> voter.equals(member) || getsVoteOf(others.get(voter)))
-                && others.values().stream()
-                        .noneMatch(other -> other.isRivalOf(this)
-                                && other.comesBefore(this, partition)
-                                && other.mightWin(this, others, partition));
+                && rivalBefore(others, placement, mayStart).isEmpty();
+    }
+
+    Optional<RestoredCopy> rivalBefore(Map<NodeId, RestoredCopy> others, int placement, Predicate<NodeId> mayStart) {
+        return others.values().stream()
+                .filter(other -> other.isRivalOf(this)
+                        && other.comesBefore(this, placement)
+                        && other.mightWin(this, others, mayStart))
+                .findFirst();
     }
 
     private boolean getsVoteOf(@Nullable RestoredCopy voter) {
@@ -45,21 +52,21 @@ record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean 
     }
 
     /** The newer log comes first, unless the registry is from before its members, and could never manage them. */
-    private boolean comesBefore(RestoredCopy other, PartitionState partition) {
+    private boolean comesBefore(RestoredCopy other, int placement) {
         if (!isHeld) {
             return true;
         }
-        boolean isKnown = membership.version() <= partition.placement();
-        boolean isOtherKnown = other.membership.version() <= partition.placement();
+        boolean isKnown = membership.version() <= placement;
+        boolean isOtherKnown = other.membership.version() <= placement;
         return isKnown == isOtherKnown ? last.isAtLeastAsUpToDateAs(other.last) : isKnown;
     }
 
-    /** A voter that has not told of its copy may still start, with any log. */
-    private boolean mightWin(RestoredCopy own, Map<NodeId, RestoredCopy> others, PartitionState partition) {
+    /** A voter that starts later may have any log. */
+    private boolean mightWin(RestoredCopy own, Map<NodeId, RestoredCopy> others, Predicate<NodeId> mayStart) {
         return canCampaign
                 && membership.hasQuorum(voter -> {
                     RestoredCopy copy = voter.equals(own.member) ? own : others.get(voter);
-                    return copy == null ? partition.runs(voter) : getsVoteOf(copy);
+                    return copy == null ? mayStart.test(voter) : getsVoteOf(copy);
                 });
     }
 

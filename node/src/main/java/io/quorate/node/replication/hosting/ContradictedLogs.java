@@ -82,7 +82,7 @@ public final class ContradictedLogs {
     }
 
     /** Keeps the core of a log that is copied anew from campaigning too early. Does not block. */
-    public RaftCore restrain(long groupId, RaftCore core) {
+    RaftCore restrain(long groupId, RaftCore core) {
         find(groupId).ifPresent(mark -> core.campaignOnlyWithEntryOf(Breaks.firstNotBefore(mark.term())));
         return core;
     }

@@ -2,6 +2,7 @@
 package io.quorate.node.replication.hosting;
 
 import io.quorate.node.api.Breaks;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.Membership;
 import io.quorate.raft.RaftCore;
@@ -13,6 +14,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
  * Keeps the replicas whose logs end before the node's latest break from campaigning. Such a replica follows and votes. It
@@ -30,6 +32,7 @@ public final class HeldCampaigns {
     private long nextGroupId;
 
     private long firstNewGroupId;
+    private Supplier<Optional<Replica>> registry = Optional::empty;
 
     HeldCampaigns(GroupDirectories directories, LongFunction<Optional<Replica>> replicas) {
         this.directories = directories;
@@ -37,12 +40,13 @@ public final class HeldCampaigns {
     }
 
     /** Call it before a replica is opened. The groups from this id on were made after the break. */
-    public void holdBelow(long groupId) {
+    public void holdBelow(long groupId, Supplier<Replica> ofRegistry) {
         firstNewGroupId = groupId;
+        registry = () -> Optional.of(ofRegistry.get());
     }
 
     /** Call it for each new core. A log that is copied anew is never released: it has to reach the break. */
-    RaftCore restrain(long groupId, RaftCore core) {
+    public RaftCore restrain(long groupId, RaftCore core) {
         held.remove(groupId);
         if (directories.contradicted().has(groupId)) {
             return directories.contradicted().restrain(groupId, core);
@@ -91,6 +95,7 @@ public final class HeldCampaigns {
     }
 
     private Optional<RaftCore> running(long groupId) {
-        return replicas.apply(groupId).filter(Replica::isRunning).map(Replica::core);
+        Optional<Replica> replica = groupId == GroupName.METADATA.groupId() ? registry.get() : replicas.apply(groupId);
+        return replica.filter(Replica::isRunning).map(Replica::core);
     }
 }

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterView;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("The registry of a rolling backup whose older and newer copies each have a majority of their voters")
+class RestoredRegistryTest {
+    private final VirtualCluster cluster = VirtualCluster.started(6);
+    private List<VirtualNode> older;
+    private List<VirtualNode> newer;
+
+    @BeforeEach
+    void replaceVoterDuringBackup() {
+        cluster.await("five voters", () -> voters().size() == 5);
+        cluster.create("early", 1, 3, 0).value();
+        cluster.run(3_000);
+        List<VirtualNode> votersFirst = cluster.all().stream()
+                .sorted(Comparator.comparing(
+                        node -> !voters().contains(node.id().value())))
+                .toList();
+        older = votersFirst.subList(0, 3);
+        newer = votersFirst.subList(3, 6);
+        List<SimulatedDisk> copies = new ArrayList<>();
+        older.forEach(node -> copies.add(node.backup()));
+
+        VirtualNode replaced = older.get(0);
+        replaced.kill();
+        cluster.run(VirtualCluster.REPLACE_VOTER_AFTER_MILLIS);
+        cluster.await("another voter", () -> !voters().contains(replaced.id().value()));
+        cluster.create("late", 1, 3, 0).value();
+        cluster.run(1_000);
+        newer.forEach(node -> copies.add(node.backup()));
+
+        cluster.running().forEach(VirtualNode::kill);
+        for (VirtualNode node : votersFirst) {
+            node.restore(copies.remove(0));
+            node.adopt();
+        }
+    }
+
+    private List<Integer> voters() {
+        return cluster.metadataLeader().api().view().metadata().voters();
+    }
+
+    @Test
+    @DisplayName("goes on from the newer copies if all nodes start together")
+    void together() {
+        startWithOneLeader(cluster.all());
+
+        assertAllHave("early", "late");
+    }
+
+    @ParameterizedTest(name = "older ones first: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("goes on from the copies that have elected a leader before the others start")
+    void oneSideFirst(boolean isOlderFirst) {
+        startWithOneLeader(isOlderFirst ? older : newer);
+        startWithOneLeader(isOlderFirst ? newer : older);
+
+        assertAllHave(isOlderFirst ? new String[] {"early"} : new String[] {"early", "late"});
+    }
+
+    @Test
+    @DisplayName("waits for nodes that are heard a second later than the others")
+    void lateContact() {
+        older.forEach(VirtualNode::start);
+        cluster.run(1_000);
+        startWithOneLeader(newer);
+
+        assertAllHave("early", "late");
+    }
+
+    @Test
+    @DisplayName("names a newer copy that lacks its voters, and goes on without it when its node has stopped")
+    void rivalStops() {
+        VirtualNode rival = newer.get(0);
+        VirtualNode asked = older.get(0);
+        List.of(asked, older.get(1), rival).forEach(VirtualNode::start);
+        cluster.run(5_000);
+        String warnings = asked.api().view().warnings().toString();
+        assertTrue(warnings.contains("node " + rival.id().value() + " was restored with a newer registry"), warnings);
+
+        rival.kill();
+        cluster.network().keepFromLeadingRegistry(older.get(2).id());
+        startWithOneLeader(List.of(older.get(2)));
+
+        assertFalse(asked.api().view().warnings().toString().contains("newer registry"));
+    }
+
+    /** Raft's messages stay within each side, so that a second leader is neither prevented nor deposed by luck. */
+    private void startWithOneLeader(List<VirtualNode> nodes) {
+        cluster.network().splitRaft(older);
+        nodes.forEach(VirtualNode::start);
+        cluster.run(8_000);
+
+        assertEquals(
+                1, cluster.running().stream().filter(VirtualNode::leadsRegistry).count());
+    }
+
+    private void assertAllHave(String... topics) {
+        cluster.network().splitRaft(List.of());
+        // A node is ready before it has the leader's whole log.
+        cluster.run(3_000);
+        for (VirtualNode node : cluster.all()) {
+            assertEquals(
+                    List.of(topics),
+                    node.api().view().topics().stream()
+                            .map(ClusterView.TopicView::name)
+                            .toList());
+        }
+    }
+}
