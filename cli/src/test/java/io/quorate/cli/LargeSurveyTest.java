@@ -147,6 +147,23 @@ class LargeSurveyTest {
         }
     }
 
+    @Test
+    @DisplayName("calls the partition of a loss unknown only while the registry has a leader")
+    void lossOfUnlistedPartition() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 1)) {
+            Ran with = run(nodes.address(1), "topic accept-loss other/0");
+            List.of(1, 2, 3)
+                    .forEach(node ->
+                            nodes.change(node, view -> view.getMetadataBuilder().clearLeaderId()));
+
+            Ran without = run(nodes.address(1), "topic accept-loss other/0");
+
+            assertEquals(ExitCode.NOT_FOUND, with.exitCode(), with::toString);
+            assertEquals(ExitCode.UNAVAILABLE, without.exitCode(), without::toString);
+            assertTrue(without.err().contains("cannot tell whether other/0 exists"), without::err);
+        }
+    }
+
     private static void damageEverywhere(DescribingNodes nodes) {
         for (int node = 1; node <= 3; node++) {
             nodes.change(node, view -> {

@@ -89,12 +89,7 @@ final class AcceptLossVerb extends ClientVerb {
                     probe.answers(destructible().addresses(), timeout());
             ClusterSnapshot cluster = ClusterSnapshot.of(answers.values());
             GroupView partition = cluster.partition(wanted.topic(), number)
-                    .orElseThrow(() -> new CliException(
-                            ExitCode.NOT_FOUND,
-                            "UNKNOWN_PARTITION",
-                            "there is no partition " + wanted.topic() + "/" + number,
-                            "quorate topic list shows the topics",
-                            null));
+                    .orElseThrow(() -> unlisted(cluster, wanted.topic() + "/" + number));
             isInBase = hasDamagedBase(answers.get(partition.leaderId()), partition);
             List<NodeView> damaged =
                     isInBase ? List.of(cluster.node(partition.leaderId()).orElseThrow()) : damaged(cluster, partition);
@@ -121,6 +116,24 @@ final class AcceptLossVerb extends ClientVerb {
                                         "nextOffset", lost.getNextOffset()))
                                 : sentence(wanted.topic() + "/" + number, lost, isInBase));
         return ExitCode.OK;
+    }
+
+    /** A restarted node knows its topics only when the registry has a leader. */
+    private static CliException unlisted(ClusterSnapshot cluster, String partition) {
+        if (cluster.metadata().hasLeader()) {
+            return new CliException(
+                    ExitCode.NOT_FOUND,
+                    "UNKNOWN_PARTITION",
+                    "there is no partition " + partition,
+                    "quorate topic list shows the topics",
+                    null);
+        }
+        return new CliException(
+                ExitCode.UNAVAILABLE,
+                "UNAVAILABLE",
+                "cannot tell whether " + partition + " exists: the registry has no leader now",
+                "try again; quorate cluster status shows what is missing",
+                null);
     }
 
     /** Only the replica that gives the records up can count them. The reports of the damage say where they are. */
