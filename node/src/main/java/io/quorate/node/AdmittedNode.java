@@ -291,7 +291,7 @@ final class AdmittedNode {
                 locator::leaderOf,
                 seams.prng(),
                 (long) settings.tickMillis() * settings.raft().electionTimeoutTicks());
-        replicas.campaigns().holdBelow(life.get().groupId(), () -> metadata().replica());
+        replicas.campaigns().holdBelow(life.get().groupId());
         metadata = openRegistry(context, registryLog, known, contacts, guard, seams.prng());
         metadata.startGroupIdsAt(() -> life.get().groupId());
 

@@ -39,10 +39,14 @@ public final class HeldCampaigns {
         this.replicas = replicas;
     }
 
+    /** The registry's replica is not among those of the partitions. */
+    void includeRegistry(Supplier<Replica> replica) {
+        registry = () -> Optional.of(replica.get());
+    }
+
     /** Call it before a replica is opened. The groups from this id on were made after the break. */
-    public void holdBelow(long groupId, Supplier<Replica> ofRegistry) {
+    public void holdBelow(long groupId) {
         firstNewGroupId = groupId;
-        registry = () -> Optional.of(ofRegistry.get());
     }
 
     /** Call it for each new core. A log that is copied anew is never released: it has to reach the break. */

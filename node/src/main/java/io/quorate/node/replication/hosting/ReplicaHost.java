@@ -101,6 +101,7 @@ public final class ReplicaHost {
                 new ReadTurns(settings.maxBatchBytes()),
                 archive);
         replicas = new LocalReplicas(context, directories, threads.files(), prng);
+        replicas.campaigns().includeRegistry(registry);
         scrubber = new Scrubber(
                 loop, threads.background(), disk, turns.flushes(), observer, scrubs, this::running, settings.scrub());
     }
