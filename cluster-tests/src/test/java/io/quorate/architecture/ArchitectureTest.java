@@ -471,7 +471,22 @@ class ArchitectureTest {
                                 .that()
                                 .resideOutsideOfPackage("io.quorate.node.replication..")
                                 .should()
-                                .accessTargetWhere(describe("hands out a replica", ArchitectureTest::showsReplica))));
+                                .accessTargetWhere(describe("hands out a replica", ArchitectureTest::showsReplica))),
+                rule(
+                        "a method lists a log's segments once, because another thread rolls and trims them",
+                        noClasses()
+                                .that()
+                                .resideInAPackage("io.quorate.node..")
+                                .should()
+                                .callMethodWhere(describe("lists them again", ArchitectureTest::listsSegmentsAgain))));
+    }
+
+    private static boolean listsSegmentsAgain(JavaMethodCall call) {
+        return call.getTarget().getFullName().endsWith(".LogStore.segments()")
+                && call.getOrigin().getMethodCallsFromSelf().stream()
+                                .filter(other -> other.getTarget().equals(call.getTarget()))
+                                .count()
+                        > 1;
     }
 
     private static boolean isLive(JavaClass type) {

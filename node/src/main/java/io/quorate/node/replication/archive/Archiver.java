@@ -127,10 +127,8 @@ final class Archiver {
 
     void housekeep() {
         if (isListed && !source.isCompacted() && !replica.isBeingReplaced()) {
-            long activeFrom = replica.store()
-                    .segments()
-                    .get(replica.store().segments().size() - 1)
-                    .baseIndex();
+            List<SegmentInfo> segments = replica.store().segments();
+            long activeFrom = segments.get(segments.size() - 1).baseIndex();
             if (activeFrom - 1 > manifest.snapshotIndex() && replica.appliedIndex() >= activeFrom - 1) {
                 // A full pack ends at a snapshot. The next entry would bring that, but may not come.
                 replica.upkeep().cover(activeFrom - 1, 1);

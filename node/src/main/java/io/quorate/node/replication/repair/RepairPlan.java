@@ -4,6 +4,7 @@ package io.quorate.node.replication.repair;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.Damage;
 import io.quorate.logstore.LogStore;
+import io.quorate.logstore.SegmentInfo;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import java.util.List;
@@ -101,7 +102,8 @@ record RepairPlan(
         if (damage.isOpenEnded()) {
             return new RepairPlan(first, OptionalLong.empty(), before, Optional.empty(), term, true);
         }
-        long end = store.segments().get(store.segments().size() - 1).lastIndex();
+        List<SegmentInfo> segments = store.segments();
+        long end = segments.get(segments.size() - 1).lastIndex();
         Optional<EntryId> behind = Optional.empty();
         long next = damage.lastIndex() + 1;
         while (behind.isEmpty() && next <= Math.min(end, damage.lastIndex() + LOOK_BEHIND_ENTRIES)) {
