@@ -109,13 +109,13 @@ final class Tiers {
     /** The records before this offset need not stay on the disks. */
     private long releasedOffset(Tiering tiering) {
         Retention local = new Retention(Math.max(0, tiering.localMillis()), Math.max(0, tiering.localBytes()));
+        List<SegmentInfo> segments = replica.store().segments();
         if (tiering.localMillis() == 0 || tiering.localBytes() == 0 || isShortOfRoom()) {
-            List<SegmentInfo> segments = replica.store().segments();
             return Math.max(
                     replica.base().floor(), segments.get(segments.size() - 1).baseOffset());
         }
         return local.lowWatermark(
-                Retention.withPacks(replica.base().manifest(), replica.store().segments(), replica.lowWatermark()),
+                Retention.withPacks(replica.base().manifest(), segments, replica.lowWatermark()),
                 replica.appliedIndex(),
                 0,
                 replica.context().time().earliestMillis());
