@@ -17,6 +17,7 @@
 
   <modules>
     <module>bom</module>
+    <module>test-support</module>
     <module>proto</module>
     <module>raft</module>
     <module>log-store</module>
@@ -49,9 +50,12 @@
     <!-- true: no class-data archive is made, and every command starts about 0.3 s slower. -->
     <quorate.cds.skip>false</quorate.cds.skip>
 
+    <!-- true: the output of tests is printed at once, and not only with a failure. -->
+    <quorate.test-output>false</quorate.test-output>
     <quorate.test-options/>
     <!-- Most tests end before the optimising compiler pays off, and it takes a processor from them. .mvn/jvm.config switches it
-         off for Maven, too. That would also shrink the code cache. -->
+         off for Maven, too. That would also shrink the code cache. It also makes the serial collector Maven's default, with large
+         pages where Linux has them, because that takes the least processor time. -->
     <quorate.test-compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</quorate.test-compiler>
     <!-- Tests that compute for a minute gain from it, if it inlines little. -->
     <quorate.optimising-compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6</quorate.optimising-compiler>
@@ -133,8 +137,8 @@
     <japicmp.version>0.27.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
 
-    <!-- A test with a tag needs another program or much time, and runs in the suite of that name (.ci/suite). The tests of file
-         systems run here too, but mount none. -->
+    <!-- A test with a tag needs sockets, another program or much time, and runs in the suite of that name (.ci/suite). The tests
+         of file systems run here too, but mount none. -->
     <excludedGroups>any() &amp; !filesystems</excludedGroups>
   </properties>
 
@@ -532,6 +536,11 @@
           <configuration>
             <argLine>-Xms768m -Xmx768m -XX:+UseSerialGC ${quorate.test-compiler} ${quorate.test-options}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <systemPropertyVariables>
+              <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+              <quorate.test-reports>${project.build.directory}/surefire-reports</quorate.test-reports>
+              <quorate.test-output>${quorate.test-output}</quorate.test-output>
+            </systemPropertyVariables>
           </configuration>
         </plugin>
         <plugin>
@@ -708,6 +717,36 @@
 
   <profiles>
     <profile>
+      <!-- As a plain dependency of this pom, test-support would depend on itself. -->
+      <id>has-tests</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/test/java</exists>
+        </file>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.quorate</groupId>
+          <artifactId>quorate-test-support</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- A test that is asked for by name may use sockets, and its output may be the figures of a trial. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>any() &amp; !filesystems &amp; !sockets</excludedGroups>
+        <quorate.test-output>true</quorate.test-output>
+      </properties>
+    </profile>
+    <profile>
       <!-- Tests run with the options that bin/quorate gives a newer Java. Netty manages its memory differently without them. -->
       <id>newer-java</id>
       <activation>
@@ -732,7 +771,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Runs further tests on the unchanged results of a finished build. -->
+      <!-- Runs further tests on the unchanged results of a finished build. Several such runs can share them. -->
       <id>built</id>
       <activation>
         <property>
@@ -750,6 +789,31 @@
         <quorate.cds.skip>true</quorate.cds.skip>
         <assembly.skipAssembly>true</assembly.skipAssembly>
       </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>default-testCompile</id>
+                  <configuration>
+                    <skip>true</skip>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-resources-plugin</artifactId>
+              <configuration>
+                <skip>true</skip>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
     </profile>
     <profile>
       <!-- Runs only the tests with this tag. -->
@@ -763,6 +827,7 @@
         <groups>${suite}</groups>
         <excludedGroups>none()</excludedGroups>
         <surefire.reportNameSuffix>${suite}</surefire.reportNameSuffix>
+        <tempDir>surefire-${suite}</tempDir>
       </properties>
     </profile>
     <profile>

@@ -86,6 +86,7 @@
                   </excludes>
                   <includes>
                     <include>io.quorate:quorate-proto</include>
+                    <include>io.quorate:quorate-test-support</include>
                   </includes>
                 </bannedDependencies>
               </rules>

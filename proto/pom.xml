@@ -136,6 +136,7 @@
                   <includes>
                     <!-- Kafka's client needs it in the tests of the layout. -->
                     <include>org.slf4j:slf4j-api:*:jar:test</include>
+                    <include>io.quorate:quorate-test-support</include>
                   </includes>
                 </bannedDependencies>
               </rules>

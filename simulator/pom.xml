@@ -89,7 +89,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Virtual time does not mind waiting. So these suites take only the processor time that those of real processes leave. -->
+      <!-- These suites compute for minutes. -->
       <id>long-suites</id>
       <activation>
         <property>
@@ -99,20 +99,6 @@
       <properties>
         <quorate.test-compiler>${quorate.optimising-compiler}</quorate.test-compiler>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <jvm>${project.basedir}/nice/bin/java</jvm>
-              <environmentVariables>
-                <JAVA_HOME>${java.home}</JAVA_HOME>
-              </environmentVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>

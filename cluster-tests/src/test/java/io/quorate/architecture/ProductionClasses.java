@@ -11,6 +11,7 @@ final class ProductionClasses {
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             // The simulated disk travels in a test jar, which the option above does not recognise.
             .withImportOption(location -> !location.contains("-tests.jar") && !location.contains("/test-classes/"))
+            .withImportOption(location -> !location.contains("/io/quorate/testsupport/"))
             .importPackages("io.quorate");
 
     private ProductionClasses() {}
