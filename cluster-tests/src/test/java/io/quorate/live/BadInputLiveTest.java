@@ -84,7 +84,7 @@ class BadInputLiveTest {
     @MethodSource("verbs")
     @DisplayName("refuses a request with its reason and its exit code:")
     void refusesRequests(String what, int exitCode, String reason, String[] arguments) {
-        QuorateProcess.Outcome outcome = cluster.quorate(arguments);
+        QuorateProcess.Outcome outcome = cluster.quorate(QuorateProcess.usualLauncher(), arguments);
 
         assertAll(
                 () -> assertEquals(exitCode, outcome.exitCode(), outcome.toString()),

@@ -278,9 +278,10 @@ public final class LiveCluster implements AutoCloseable {
                 Duration.ofMillis(500)));
     }
 
-    /** Runs a client verb against this cluster. */
+    /** Runs a client verb against this cluster, in this JVM. */
     QuorateProcess.Outcome quorate(String... arguments) {
-        return quorate(QuorateProcess.usualLauncher(), arguments);
+        return QuorateProcess.runInThisJvm(
+                directory, Map.of("QUORATE_BOOTSTRAP", String.join(",", bootstrap())), arguments);
     }
 
     /** Runs a client verb with the given launcher. */

@@ -1,20 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.live;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.quorate.cli.Main;
-import io.quorate.cli.base.CliContext;
-import io.quorate.cli.output.Terminal;
 import io.quorate.live.QuorateProcess.Outcome;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -140,7 +133,8 @@ final class LoneNode implements AutoCloseable {
 
     /** Runs {@code quorate server} in this JVM, which is much quicker, and returns its errors. It must end with this code. */
     String endsWith(int exitCode) {
-        FutureTask<Outcome> server = new FutureTask<>(() -> run(Map.of(), serverArguments()));
+        FutureTask<Outcome> server =
+                new FutureTask<>(() -> QuorateProcess.runInThisJvm(directory, Map.of(), serverArguments()));
         new Thread(server, "quorate-server").start();
         try {
             Await.until("the server ends", LiveCluster.START_LIMIT, server::isDone);
@@ -154,7 +148,7 @@ final class LoneNode implements AutoCloseable {
 
     /** Runs a command against the node, in this JVM. */
     Outcome quorate(String... command) {
-        return run(Map.of("QUORATE_BOOTSTRAP", get("client.listen")), command);
+        return QuorateProcess.runInThisJvm(directory, Map.of("QUORATE_BOOTSTRAP", get("client.listen")), command);
     }
 
     /** As {@link #quorate}, for a command that must succeed. */
@@ -184,15 +178,6 @@ final class LoneNode implements AutoCloseable {
     private String[] serverArguments() {
         return Stream.concat(arguments.stream(), settings.entrySet().stream().map(setting -> "--set=" + setting))
                 .toArray(String[]::new);
-    }
-
-    private Outcome run(Map<String, String> variables, String... command) {
-        ByteArrayOutputStream output = new ByteArrayOutputStream();
-        ByteArrayOutputStream errors = new ByteArrayOutputStream();
-        Terminal terminal = new Terminal(
-                InputStream.nullInputStream(), output, new PrintStream(errors, true, UTF_8), false, false, false);
-        int exitCode = Main.run(new CliContext(terminal, variables, directory), command);
-        return new Outcome(exitCode, output.toString(UTF_8), errors.toString(UTF_8));
     }
 
     @Override

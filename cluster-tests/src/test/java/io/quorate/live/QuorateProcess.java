@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.live;
 
+import io.quorate.cli.Main;
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.output.Terminal;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -112,6 +118,21 @@ final class QuorateProcess {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Runs a client verb without a process, which saves the start of a JVM. */
+    static Outcome runInThisJvm(Path directory, Map<String, String> variables, String... command) {
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        ByteArrayOutputStream errors = new ByteArrayOutputStream();
+        Terminal terminal = new Terminal(
+                InputStream.nullInputStream(),
+                output,
+                new PrintStream(errors, true, StandardCharsets.UTF_8),
+                false,
+                false,
+                false);
+        int exitCode = Main.run(new CliContext(terminal, variables, directory), command);
+        return new Outcome(exitCode, output.toString(StandardCharsets.UTF_8), errors.toString(StandardCharsets.UTF_8));
     }
 
     long pid() {

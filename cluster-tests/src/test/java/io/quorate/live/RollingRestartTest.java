@@ -5,21 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.cli.Main;
-import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.ExitCode;
-import io.quorate.cli.output.Terminal;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.live.QuorateProcess.Outcome;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -68,19 +61,8 @@ class RollingRestartTest {
 
     /** Knows only the address of node 1, which is restarted too. */
     private static Outcome quorate(String... arguments) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        ByteArrayOutputStream err = new ByteArrayOutputStream();
-        Terminal terminal = new Terminal(
-                InputStream.nullInputStream(),
-                out,
-                new PrintStream(err, true, StandardCharsets.UTF_8),
-                false,
-                false,
-                false);
-        Map<String, String> environment =
-                Map.of("QUORATE_BOOTSTRAP", cluster.node(1).clientAddress());
-        int exitCode = Main.run(new CliContext(terminal, environment, directory), arguments);
-        return new Outcome(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+        return QuorateProcess.runInThisJvm(
+                directory, Map.of("QUORATE_BOOTSTRAP", cluster.node(1).clientAddress()), arguments);
     }
 
     private static CompletableFuture<Outcome> inBackground(String... arguments) {
