@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs once with the oldest and once with the newest versions in docs/guides/java-client.md. The pom puts them on the
  * class path, and names them in system properties.
  */
+@Tag("sockets")
 @DisplayName("An application that brings its own gRPC and protobuf")
 @Timeout(60)
 class ApplicationLibrariesIT {

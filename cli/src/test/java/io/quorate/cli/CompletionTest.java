@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A script in place of the command prints its arguments, and knows two topics and three nodes. */
-@Tag("tables")
+@Tag("tools")
 @DisplayName("Completion in the shell")
 class CompletionTest {
     private static final String STAND_IN = """
@@ -87,7 +87,6 @@ class CompletionTest {
 
     @Test
     @DisplayName("works in zsh")
-    @Tag("tools")
     void zsh() throws Exception {
         // zsh only completes on a terminal, so one zsh provides a terminal for another.
         String script = """
@@ -134,7 +133,6 @@ class CompletionTest {
         "quorate topic create app, ''"
     })
     @DisplayName("works in fish")
-    @Tag("tools")
     void fish(String typed, String offered) throws Exception {
         String script = ". ./completion.fish; complete -C $argv[1]";
 

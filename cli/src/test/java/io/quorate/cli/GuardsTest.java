@@ -50,6 +50,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tries the guards of the verbs in {@code guards.txt}, against three nodes in this process. */
+@Tag("sockets")
 @DisplayName("A verb that can destroy something")
 @Timeout(300)
 @TestMethodOrder(OrderAnnotation.class)

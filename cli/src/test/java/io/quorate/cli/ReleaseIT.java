@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs after the archive has been built: {@code mvn verify}. */
+@Tag("sockets")
 @DisplayName("The release archive, read-only in a directory with a space in its name, and run by an ordinary user,")
 @Timeout(300)
 @Execution(ExecutionMode.CONCURRENT)

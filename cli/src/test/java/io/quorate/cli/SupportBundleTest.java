@@ -41,12 +41,14 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** The story makes three bundles of two secured nodes: while both run, after one has stopped, and after both have. */
+@Tag("sockets")
 @DisplayName("A support bundle")
 @Timeout(120)
 class SupportBundleTest {

@@ -10,10 +10,12 @@ import io.quorate.node.server.QuorateServer;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("sockets")
 @DisplayName("topic restore")
 @Timeout(120)
 class TopicRestoreVerbTest {

@@ -10,8 +10,10 @@ import io.quorate.client.fake.FakeCluster.Step;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("An asynchronous admin")
 class AsyncAdminTest extends ProducerFixture {
     @Test

@@ -16,8 +16,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("A producer whose topic is changed while it runs")
 class ChangedTopicTest extends ProducerFixture {
     /** A key that belongs to partition 0 of one partition, and to partition 2 of three. */

@@ -8,8 +8,10 @@ import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.fake.FakeCluster.Step;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("The application's metrics")
 class ClientMetricsTest extends ProducerFixture {
     private final class Throwing implements ClientMetrics {

@@ -11,8 +11,10 @@ import io.quorate.client.fake.FakeCluster;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("When no node serves a request in time, the error")
 class OutagesTest extends ProducerFixture {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);

@@ -22,8 +22,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("A client that the cluster refuses")
 class RefusedClientTest extends ProducerFixture {
     private static final Duration FOR_EVER = Duration.ofHours(1);

@@ -21,10 +21,12 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("sockets")
 @DisplayName("A reader of any replica")
 class ReplicaReadTest extends ReaderFixture {
     private static final ReaderConfig ALL = ReaderConfig.fromStart().with(ReadConsistency.ANY_REPLICA);

@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("A producer that stops at a failure")
 class StopAtFailureTest extends ProducerFixture {
     private static final ProducerConfig STOPS = ProducerConfig.DEFAULT.withStopAtFailure(true);

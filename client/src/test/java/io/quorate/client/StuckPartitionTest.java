@@ -22,8 +22,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("While a partition accepts nothing")
 class StuckPartitionTest extends ProducerFixture {
     private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(4);

@@ -16,11 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.testcontainers.utility.DockerImageName;
 
 /** Tests the shipped image with the Java client, under the faults that a container engine can cause. */
+@Tag("containers")
 @DisplayName("A cluster of three containers")
 @Timeout(600)
 class ContainerClusterTest {

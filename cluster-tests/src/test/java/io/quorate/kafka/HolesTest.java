@@ -95,6 +95,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Each record has its offset as its timestamp, so a record at a wrong offset shows. */
+@Tag("sockets")
 @DisplayName("If a partition's log hides batches and single records,")
 @Timeout(300)
 class HolesTest {

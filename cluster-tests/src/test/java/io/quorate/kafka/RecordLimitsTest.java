@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each limit of a writer, on both of its sides, through each protocol in and each protocol out. */
-@Tag("tables")
+@Tag("crowds")
 @DisplayName("A record at a limit")
 class RecordLimitsTest {
     private static final int MIB = 1 << 20;

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tries each repeated field of each request of the client port. It takes the properties of {@link KafkaListsTest}. */
-@Tag("tables")
+@Tag("crowds")
 @DisplayName("A request of gRPC with its longest list")
 class GrpcListsTest {
     private static final int WARM_UP_SIZE = 300;

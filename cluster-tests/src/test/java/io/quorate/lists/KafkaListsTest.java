@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tries each list of each API that a node serves. {@code -Dlists.only=Metadata} selects some by a regular expression, and
  * {@code -Dlists.print=true} prints the times.
  */
-@Tag("tables")
+@Tag("crowds")
 @DisplayName("A request of Kafka with its longest list")
 class KafkaListsTest {
     /** Loads the classes of a request, which happens once in a node's life. */

@@ -72,6 +72,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -87,6 +88,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  *                aborted   committed   aborted   open
  * </pre>
  */
+@Tag("sockets")
 @DisplayName("Beside open, aborted and committed transactions,")
 @Timeout(180)
 class CommittedReadsTest {

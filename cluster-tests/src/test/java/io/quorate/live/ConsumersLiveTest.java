@@ -29,12 +29,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code -Dconsumers.partitions=1000} runs the first test with that many partitions. */
+@Tag("sockets")
 @DisplayName("On three real nodes")
 @Timeout(300)
 @WithQuorate(nodes = 3)

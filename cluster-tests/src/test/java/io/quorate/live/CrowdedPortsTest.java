@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tries each kind of bad or heavy client against each port. The node has the shipped limits for 1 GiB.
  * {@code -Dcrowds.only='HTTP.*'} selects some.
  */
-@Tag("tables")
+@Tag("crowds")
 @DisplayName("A node with a crowd at one port")
 class CrowdedPortsTest {
     /** With 1 MB each, they exceed the port's memory for requests or responses. */

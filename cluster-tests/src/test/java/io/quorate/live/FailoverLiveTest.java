@@ -44,7 +44,6 @@ import org.slf4j.LoggerFactory;
 /** Kills, freezes and restarts real processes while the Java client writes. */
 @DisplayName("A cluster of three processes")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-@Tag("scenarios")
 class FailoverLiveTest {
     private static final Logger LOG = LoggerFactory.getLogger(FailoverLiveTest.class);
     private static final int KILLS = 5;
@@ -54,6 +53,7 @@ class FailoverLiveTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
+    /** Has no tag, so that the README's test command kills real leaders. */
     @Test
     @DisplayName("holds every acknowledged record once and in order, though its leaders are killed again and again")
     void killedLeaders() throws Exception {
@@ -82,6 +82,7 @@ class FailoverLiveTest {
     }
 
     @Test
+    @Tag("scenarios")
     @DisplayName("replaces a frozen leader, and fences it when it wakes up")
     void pausedLeader() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
@@ -133,6 +134,7 @@ class FailoverLiveTest {
     }
 
     @Test
+    @Tag("scenarios")
     @DisplayName("refuses appends within their deadline when two nodes are down, names them, and recovers")
     void noQuorum() {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
@@ -211,6 +213,7 @@ class FailoverLiveTest {
     }
 
     @Test
+    @Tag("scenarios")
     @DisplayName("is restarted node by node while records are written, and loses and doubles nothing")
     void rollingRestart() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
@@ -235,6 +238,7 @@ class FailoverLiveTest {
     }
 
     @Test
+    @Tag("scenarios")
     @DisplayName("lets a node go with SIGTERM: exit code 0, nothing lost, no error logged")
     void gracefulStop() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);

@@ -61,11 +61,13 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The backup has two records, the readers have seen four, and after the restore the log has grown to six. */
+@Tag("sockets")
 @DisplayName("After a restore from a backup,")
 @Timeout(120)
 class RestoredHistoryTest {

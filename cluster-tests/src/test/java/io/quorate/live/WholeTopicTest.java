@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +48,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The only replica of partition 0 is on the node that is cut off, so that node can serve all that it knows of. */
+@Tag("sockets")
 @DisplayName("A read of a whole topic, at a node that was cut off before the topic got its second partition,")
 @Timeout(120)
 class WholeTopicTest {

@@ -33,11 +33,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** {@code -Dquorate.partitions=1000} runs the test of many partitions at full size. */
+@Tag("sockets")
 @DisplayName("Java writers on three real nodes")
 @Timeout(300)
 @ExtendWith(FourIoLoops.class)

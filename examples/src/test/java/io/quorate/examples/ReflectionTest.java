@@ -13,10 +13,12 @@ import io.grpc.stub.ClientCalls;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.WithQuorate;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("sockets")
 @DisplayName("A tool without .proto files")
 @WithQuorate
 @Timeout(120)

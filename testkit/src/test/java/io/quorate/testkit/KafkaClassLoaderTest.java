@@ -10,8 +10,10 @@ import java.io.IOException;
 import java.net.Socket;
 import java.util.HexFormat;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("The test kit")
 class KafkaClassLoaderTest {
     /** Length 10, ApiVersions in version 0, correlation id 7, no client id. */

@@ -27,10 +27,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("sockets")
 @DisplayName("An application in a secured test cluster")
 @WithQuorate(nodes = 3, secure = true)
 @Timeout(90)

@@ -42,11 +42,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 
+@Tag("sockets")
 @DisplayName("A transactional producer on real nodes")
 @WithQuorate(nodes = 3, settings = "raft.election_timeout_ticks=50")
 @Timeout(120)

@@ -21,8 +21,10 @@ import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("The explanation of Kafka's addresses")
 class KafkaDiagnosisTest {
     private static ClusterSnapshot advertising(String... addresses) {

@@ -16,12 +16,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The checkpoint is at offset 5. A break at offset 2 is followed by four records. */
+@Tag("sockets")
 @DisplayName("A member of a group whose store keeps no generations")
 class CheckpointAfterBreakTest extends ConsumerFixture {
     private static final long AFTER_BREAK = 130_000_000;

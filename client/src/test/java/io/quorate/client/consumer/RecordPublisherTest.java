@@ -28,11 +28,13 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The numbers are those of the rules of Reactive Streams. */
+@Tag("sockets")
 @DisplayName("A publisher")
 class RecordPublisherTest extends ConsumerFixture {
     private static final List<String> TOPICS = List.of(FakeCluster.TOPIC);

@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
+@Tag("sockets")
 @DisplayName("An idempotent handler behind a consumer")
 class RestoredStoreTest extends ConsumerFixture {
     /** The offsets of the applied records. The last one gives the checkpoint. */

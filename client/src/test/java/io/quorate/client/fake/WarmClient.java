@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** Makes the JVM's first call before any test. It loads gRPC, which on a busy machine takes longer than a request may. */
+/** Makes the JVM's first call before any test with sockets. It loads gRPC, which on a busy machine takes longer than a request may. */
 public final class WarmClient implements BeforeAllCallback {
     private static final Duration HANG = Duration.ofMinutes(5);
     private static final Duration PAUSE = Duration.ofMillis(50);
@@ -16,7 +16,7 @@ public final class WarmClient implements BeforeAllCallback {
 
     @Override
     public synchronized void beforeAll(ExtensionContext context) {
-        if (isWarm) {
+        if (isWarm || !context.getTags().contains("sockets")) {
             return;
         }
         try (FakeCluster cluster = new FakeCluster(1, 1);

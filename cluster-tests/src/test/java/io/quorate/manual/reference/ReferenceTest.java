@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Compares the generated regions of docs/reference with the code. With {@code -Dreference.write=true}, it first rewrites
  * them. {@code -Dreference.pages=cli,chart} limits both to some pages.
  */
+@Tag("sockets")
 @DisplayName("The reference")
 @Timeout(600)
 class ReferenceTest {

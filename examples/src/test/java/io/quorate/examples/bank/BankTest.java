@@ -55,10 +55,12 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 
+@Tag("sockets")
 @DisplayName("The bank")
 @WithQuorate(nodes = 3, settings = "raft.election_timeout_ticks=50")
 @Timeout(120)

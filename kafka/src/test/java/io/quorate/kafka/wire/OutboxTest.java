@@ -17,8 +17,10 @@ import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("A large response without room in the budget")
 class OutboxTest {
     private final ManualLoop loop = new ManualLoop();

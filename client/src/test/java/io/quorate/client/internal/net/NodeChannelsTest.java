@@ -17,8 +17,10 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("The connections to one node")
 class NodeChannelsTest {
     private final FakeCluster cluster = new FakeCluster(1, 1);

@@ -19,10 +19,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Node 1 leads, and is watched. Each node counts its requests. */
+@Tag("sockets")
 @DisplayName("The watch over a leader")
 @Timeout(120)
 class LeaderWatchTest {

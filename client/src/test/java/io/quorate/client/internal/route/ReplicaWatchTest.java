@@ -21,10 +21,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Node 3 is watched. Each node counts its requests. */
+@Tag("sockets")
 @DisplayName("The watch over a replica")
 @Timeout(120)
 class ReplicaWatchTest {

@@ -19,9 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Uses the real loop, because the promise rests on the order in which Netty serves timers and sockets. */
+@Tag("sockets")
 @DisplayName("A storm of slow requests")
 class ClientSlicesTest {
     private static final int REQUESTS = 20;

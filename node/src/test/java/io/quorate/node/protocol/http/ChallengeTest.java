@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@Tag("sockets")
 @DisplayName("The challenge of a 401")
 @Timeout(120)
 class ChallengeTest {

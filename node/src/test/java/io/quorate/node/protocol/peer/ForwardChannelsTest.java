@@ -10,8 +10,10 @@ import io.quorate.node.testing.TimedLoop;
 import io.quorate.raft.log.NodeId;
 import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("The channel for forwarded requests")
 class ForwardChannelsTest {
     private static final NodeId PEER = new NodeId(2);

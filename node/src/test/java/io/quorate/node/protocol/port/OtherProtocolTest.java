@@ -18,8 +18,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("sockets")
 @DisplayName("A port in front of a protocol other than gRPC")
 class OtherProtocolTest {
     private final NettyEventLoop loop = new NettyEventLoop("echo", Assertions::fail);

@@ -60,9 +60,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
+@Tag("sockets")
 @DisplayName("A node that does not lead")
 class ForwarderTest {
     private static final int MAX_BATCH_BYTES = 4 << 20;
