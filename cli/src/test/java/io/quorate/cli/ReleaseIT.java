@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Runs after the archive has been built: {@code mvn verify}. */
+/** Runs after the archive has been built: {@code .ci/suite sockets}. */
 @Tag("sockets")
 @DisplayName("The release archive, read-only in a directory with a space in its name, and run by an ordinary user,")
 @Timeout(300)

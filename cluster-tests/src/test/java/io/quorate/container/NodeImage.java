@@ -35,7 +35,7 @@ public final class NodeImage {
     /** The command builds it, as for users. So docker compose and later suites find its layers in Docker's cache. */
     private static String build() {
         if (!Files.isDirectory(REPOSITORY.resolve("cli/target/quorate/lib"))) {
-            DockerEngine.giveUp("cli/target/quorate is not built: run the tests with mvn verify");
+            DockerEngine.giveUp("cli/target/quorate is not built: run the tests with .ci/suite containers");
         }
         List<String> command = new ArrayList<>(List.of("docker", "build", "-f", "deploy/Dockerfile", "-t", NAME, "."));
         baseImage().ifPresent(base -> command.addAll(List.of("--build-arg", "BASE_IMAGE=" + base)));
