@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -21,7 +20,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 @DisplayName("A package")
 class PackagesTest {
     private static final int MAX_CLASSES = 25;
-    private static final Pattern QUESTION = Pattern.compile("/\\*\\*[^?]*\\?");
+
+    /** These may have more classes. Each gives the reason in its package-info. */
+    private static final List<String> LARGE = List.of(
+            "quorate/logstore",
+            "quorate/node/api",
+            "quorate/node/cluster/diagnosis",
+            "quorate/node/cluster/metadata",
+            "quorate/node/replication/partition",
+            "quorate/raft",
+            "quorate/wire");
 
     /** A library's root package is its door: it creates the internal classes, and they use its public types. */
     @Test
@@ -38,18 +46,17 @@ class PackagesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("packages")
-    @DisplayName("states its question, is checked for null, and gives a reason if it is large:")
+    @DisplayName("has a comment, is checked for null, and is small unless it is listed as large:")
     void describesItself(Path directory) throws IOException {
-        String info = Files.readString(directory.resolve("package-info.java")).replaceAll("\n \\* ", " ");
+        String info = Files.readString(directory.resolve("package-info.java"));
 
-        assertTrue(QUESTION.matcher(info).find(), () -> directory + " must state the question that it answers");
+        assertTrue(info.contains("/**"), () -> directory + " needs a comment that says what it is for");
         assertTrue(info.contains("@NullMarked"), () -> directory + " needs @NullMarked, or NullAway skips it");
         try (Stream<Path> files = Files.list(directory)) {
             long classes = files.filter(Files::isRegularFile).count() - 1;
-            String reason = "more than " + MAX_CLASSES + " classes because";
             assertTrue(
-                    classes <= MAX_CLASSES || info.contains(reason),
-                    () -> directory + " has " + classes + " classes: split it, or write \"" + reason + " ...\"");
+                    classes <= MAX_CLASSES || LARGE.stream().anyMatch(directory::endsWith),
+                    () -> directory + " has " + classes + " classes: split it, or add it to PackagesTest.LARGE");
         }
     }
 

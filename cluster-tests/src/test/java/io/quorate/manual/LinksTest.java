@@ -51,6 +51,21 @@ class LinksTest {
     }
 
     @Test
+    @DisplayName("has an index that links to every page")
+    void index() {
+        Path docs = Pages.ROOT.resolve("docs");
+        Path index = docs.resolve("README.md");
+        String links = String.join(" ", Pages.lines(index));
+
+        List<Path> missing = Pages.markdown().stream()
+                .filter(page -> page.startsWith(docs) && !page.equals(index))
+                .filter(page -> !links.contains("](" + docs.relativize(page) + ")"))
+                .toList();
+
+        assertEquals(List.of(), missing);
+    }
+
+    @Test
     @DisplayName("has every page that code, messages and configurations name")
     void mentions() {
         List<String> dead = new ArrayList<>();

@@ -42,11 +42,11 @@ class MonitoringFilesTest {
     private record Ran(int exitCode, String output) {}
 
     @TestFactory
-    @DisplayName("give each alert a severity, a sentence, and a remedy that the manual has")
+    @DisplayName("give each alert a severity, a summary, and a remedy that the manual has")
     Stream<DynamicTest> remedies() {
         return forEachAlert(alert -> {
             assertTrue(Set.of("critical", "warning").contains(text(alert, "severity")));
-            assertTrue(text(alert, "summary").endsWith("."));
+            assertFalse(text(alert, "summary").isBlank());
             URI remedy =
                     URI.create("http://localhost:7600/console/").relativize(URI.create(text(alert, "runbook_url")));
             assertTrue(

@@ -22,10 +22,6 @@ record Page(String text) {
     private static final String END = "<!-- end -->";
     private static final Pattern REGION =
             Pattern.compile("(?ms)^" + Pattern.quote(START) + "([a-z-]+) -->$.*?^" + END + "$");
-    private static final Pattern WORD = Pattern.compile("\\S*[\\p{L}\\p{N}]\\S*");
-
-    /** This table must have each difference that the comparison with Kafka finds, so no budget may shorten it. */
-    private static final Pattern DIFFERENCES = Pattern.compile("\\| subject \\| in Kafka \\|.*?\\n\\n", Pattern.DOTALL);
 
     /** @throws IllegalArgumentException if a mark is missing, because a rewrite would then delete text */
     Page {
@@ -49,11 +45,5 @@ record Page(String text) {
         return new Page(REGION.matcher(text)
                 .replaceAll(region -> Matcher.quoteReplacement(
                         START + region.group(1) + " -->\n\n" + contents.apply(region.group(1)) + "\n\n" + END)));
-    }
-
-    /** The bars of a table and the dashes of a list are no words. */
-    long wordsByHand() {
-        String byHand = DIFFERENCES.matcher(REGION.matcher(text).replaceAll("")).replaceAll("");
-        return WORD.matcher(byHand).results().count();
     }
 }

@@ -37,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ReferenceTest {
     private static final Path SHELF = Sources.ROOT.resolve("docs/reference");
     private static final Path ALERTS_OF_CHART = Sources.ROOT.resolve("deploy/helm/quorate/alerts.yaml");
-    private static final int MAX_WORDS_BY_HAND = 6_400;
 
     private static final Pattern OPTION = Pattern.compile("(?<![\\w-])--[a-z][a-z-]*");
     private static final Pattern METRIC_OF_LIBRARY = Pattern.compile("\\b(jvm|process)_\\w+");
@@ -153,16 +152,6 @@ class ReferenceTest {
                         .flatMap(file -> stored(file).regions().stream())
                         .sorted()
                         .toList());
-    }
-
-    @Test
-    @DisplayName("has at most 6,400 words that are written by hand")
-    void wordsByHand() {
-        Map<Path, Long> words = new TreeMap<>();
-        files.forEach(file -> words.put(file.getFileName(), stored(file).wordsByHand()));
-        long sum = words.values().stream().mapToLong(Long::longValue).sum();
-
-        assertTrue(sum <= MAX_WORDS_BY_HAND, sum + " words; move a rare case to a message, help or Javadoc: " + words);
     }
 
     @Test

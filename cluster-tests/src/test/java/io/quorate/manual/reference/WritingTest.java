@@ -17,14 +17,13 @@ class WritingTest {
     private static final String END = "<!-- end -->\n";
 
     @Test
-    @DisplayName("replaces a region, and keeps and counts only the words around it")
+    @DisplayName("replaces a region, and keeps the text around it")
     void region() {
         Page page = new Page("# Keys\n\n" + START + "three old words\n" + END + "| two | cells |\n");
 
         assertEquals(
                 "# Keys\n\n" + START + "\n$1 \\ keys\n\n" + END + "| two | cells |\n",
                 page.rewritten(name -> "$1 \\ " + name).text());
-        assertEquals(3, page.wordsByHand());
     }
 
     @ParameterizedTest
