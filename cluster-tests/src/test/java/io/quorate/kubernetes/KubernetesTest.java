@@ -14,12 +14,14 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfEnvironmentVariable;
 
 @Tag("kubernetes")
 @DisplayName("The Helm chart on a real Kubernetes")
 class KubernetesTest {
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    @DisabledIfEnvironmentVariable(named = "NO_CGROUP_V1", matches = "1", disabledReason = "needs cgroup v1")
     @DisplayName("loses, doubles and reorders no record during the procedures of the guide, and when a zone stops")
     void procedures() throws Exception {
         Process kubernetes = new ProcessBuilder(
