@@ -11,7 +11,7 @@ jobs:
   # The build runs the code of many libraries, so it gets no token that can write.
   build:
     runs-on: ubuntu-24.04 # It has Java 17, Maven, Docker, compose and Helm.
-    timeout-minutes: 60
+    timeout-minutes: 360
     permissions:
       contents: read
     steps:
@@ -21,7 +21,6 @@ jobs:
       - run: tools/release "${GITHUB_REF_NAME#v}" "$RUNNER_TEMP/release"
         env:
           IMAGE_NAME: ${{ vars.IMAGE_NAME }}
-      - run: .ci/suite download -Ddownload="$RUNNER_TEMP/release"
       - uses: actions/upload-artifact@v6
         with:
           name: release

@@ -63,7 +63,7 @@ class DownloadTest {
         String before = run(traces);
         run("""
                 export BASE_IMAGE=${BASE_IMAGE:-$(docker images --format '{{.Repository}}:{{.Tag}}' quorate-base:local)}
-                "$ROOT/tools/release" $V release
+                "$ROOT/tools/release" --untested $V release
                 docker rmi quorate:$V
                 """);
         assertEquals(before, run(traces), "the sources and the local repository of Maven");

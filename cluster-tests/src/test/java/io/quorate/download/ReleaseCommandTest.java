@@ -2,8 +2,11 @@
 package io.quorate.download;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -12,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs the command up to its build, in a repository with the files that it stamps. Maven, Docker and Helm are fakes. */
+/** Runs the command in a repository with the files that it stamps and calls. Maven, Docker and Helm are fakes. */
 @Tag("tools")
 @DisplayName("tools/release")
 class ReleaseCommandTest {
@@ -26,8 +29,9 @@ class ReleaseCommandTest {
                 mkdir clone bin
                 cd "$ROOT"
                 cp -P --parents .gitignore tools/release pom.xml */pom.xml docs/guides/*.md deploy/{Dockerfile,secure,*.yml} \\
-                  deploy/helm/quorate/*.yaml "$D/clone"
+                  deploy/helm/quorate/*.yaml .ci/{nightly,machine} tools/seeds "$D/clone"
                 cd "$D/clone"
+                printf '#!/bin/sh\\nexec mvn suite "$@"\\n' >.ci/suite && chmod +x .ci/suite
                 git init -q && git add . && git -c user.name=test -c user.email=test@example.com commit -qm sources
                 cd ../bin
                 for program in bash git tar gzip sha1sum sha256sum dirname mkdir mktemp rm sed grep cp; do
@@ -41,8 +45,8 @@ class ReleaseCommandTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
-            release                                | usage: tools/release VERSION
-            release 1.2.3 out more                 | usage: tools/release VERSION
+            release                                | usage: tools/release [--untested] VERSION
+            release 1.2.3 out more                 | usage: tools/release [--untested] VERSION
             release ""                             | VERSION is "", but must be like 1.2.3
             release v1.2.3                         | VERSION is "v1.2.3"
             release 1.2                            | VERSION is "1.2"
@@ -94,6 +98,91 @@ class ReleaseCommandTest {
                 git -c user.name=test -c user.email=test@example.com commit -qam change
                 release 1.2.3
                 """).failed(1, "deploy/helm/quorate/values.yaml has no line like");
+    }
+
+    @Test
+    @DisplayName("tries its own files, all mutants and fresh seeds before its directory appears")
+    void demands() {
+        String duringChecks = "[ ! -e out ]; [ $1 != suite ] || [ -s \"${3#-Ddownload=}/SHA256SUMS\" ]";
+
+        assertEquals(directory + "/clone/out", releaseWith(duringChecks, "1.2.3 out").succeeded());
+
+        inClone("cd out && sha256sum -c SHA256SUMS").succeeded();
+        List<String> checks = takeChecks();
+        assertLinesMatch(
+                List.of(
+                        "suite download -Ddownload=.+",
+                        ".* -pl simulator .*-Dtest=MutantTableTest#hunts -Dmutants=all -Dmutants.hunts=1 test",
+                        ".* -Dcluster.seed=\\d+.*",
+                        ">> 19 >>",
+                        ".* -pl simulator .*-Dtest=SoakTest#soaks -Dsoak.seeds=10000 -Dsoak.first=\\d+ test"),
+                checks);
+
+        inClone("rm -r out").succeeded();
+        releaseWith("", "1.2.3").succeeded();
+        List<String> again = takeChecks();
+        assertNotEquals(checks.get(2), again.get(2));
+        assertNotEquals(checks.get(22), again.get(22));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(delimiter = '|', textBlock = """
+            [[ $* != *-Ddownload=* ]]                  | failed: download
+            [[ $* != *-Dmutants=* ]]                   | failed: mutants
+            [[ $* != *-Dcluster.seed=* ]]              | failed: seeds
+            [[ $* != *-Dsoak.seeds=* ]]                | failed: soak
+            rm -rf simulator/target/surefire-reports/* | failed: mutants soak
+            echo >>pom.xml                             | the sources have changed
+            git -c user.name=t -c user.email=t@example.com commit -qm more --allow-empty | the sources have changed
+            """)
+    @DisplayName("leaves neither files nor image if a check fails, runs no test, or has other sources")
+    void rejects(String duringChecks, String cause) {
+        releaseWith(duringChecks, "1.2.3").failed(1, cause);
+
+        assertEquals("", inClone("ls -A target").succeeded());
+        assertEquals("rmi quorate:1.2.3", inClone("tail -n 1 ../docker").succeeded());
+    }
+
+    @Test
+    @DisplayName("only makes the files if asked to, in a directory that says so")
+    void untested() {
+        releaseWith("exit 1", "--untested 1.2.3").succeeded();
+
+        assertEquals("untested-1.2.3", inClone("ls -A target").succeeded());
+    }
+
+    /** Lets the build succeed. Each later call of Maven is noted, reports a test, and ends with the given commands. */
+    private Script releaseWith(String duringChecks, String arguments) {
+        return Script.run(directory, """
+                cat >bin/mvn <<'END'
+                #!/usr/bin/env bash
+                set -e
+                if [[ $* = *-DskipTests* ]]; then
+                  for module in */; do
+                    mkdir ${module}target
+                    touch ${module}target/quorate-${module%/}-1.2.3{,-sources,-javadoc}.jar
+                  done
+                  mkdir -p quorate-1.2.3/lib
+                  (cd quorate-1.2.3/lib && touch a.jar ../quorate.cdx.json && sha256sum a.jar >../libraries.sha256)
+                  exec tar -czf cli/target/quorate-1.2.3.tar.gz quorate-1.2.3
+                fi
+                echo "$*" >>"$NOTES/checks"
+                if [[ $* =~ -Dtest=([A-Za-z]+)# ]]; then
+                  mkdir -p simulator/target/surefire-reports
+                  echo '<testsuite tests="1">' >simulator/target/surefire-reports/TEST-sim.${BASH_REMATCH[1]}.xml
+                fi
+                DURING_CHECKS
+                END
+                echo 'echo "$*" >>"$NOTES/docker"' >>bin/docker
+                echo 'touch "$4/quorate-1.2.3.tgz"' >>bin/helm
+                cp bin/docker bin/javac # Otherwise the checks might install one.
+                export NOTES=$PWD PATH=$PWD/bin:$PATH
+                cd clone
+                tools/release\s""".replace("DURING_CHECKS", duringChecks) + arguments);
+    }
+
+    private List<String> takeChecks() {
+        return inClone("cat ../checks && rm ../checks").succeeded().lines().toList();
     }
 
     private Script inClone(String commands) {
