@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -41,6 +42,12 @@ class ReleaseCommandTest {
                 { echo '#!/bin/sh'; echo 'cp -R . "$STAMPED"; exit 1'; } >mvn
                 chmod +x docker helm mvn
                 """).succeeded();
+    }
+
+    /** JUnit would warn of each link that leads out of its directory. */
+    @AfterEach
+    void removeLinks() {
+        Script.run(directory, "rm -r bin").succeeded();
     }
 
     @ParameterizedTest(name = "{0}")
@@ -105,7 +112,8 @@ class ReleaseCommandTest {
     void demands() {
         String duringChecks = "[ ! -e out ]; [ $1 != suite ] || [ -s \"${3#-Ddownload=}/SHA256SUMS\" ]";
 
-        assertEquals(directory + "/clone/out", releaseWith(duringChecks, "1.2.3 out").succeeded());
+        assertEquals(
+                directory + "/clone/out", releaseWith(duringChecks, "1.2.3 out").succeeded());
 
         inClone("cd out && sha256sum -c SHA256SUMS").succeeded();
         List<String> checks = takeChecks();
