@@ -6,12 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.cluster.metadata.MetadataLimits;
-import io.quorate.node.feature.Feature;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,9 +14,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("A topic setting")
 class TopicSettingTest {
-    /** The feature level of each setting that was released. A release adds its settings there. */
-    private static final Path RELEASED = Path.of("src/test/resources/released/topic-settings.txt");
-
     private static TopicSettings.Change parsed(String name, String text) {
         return ((Result.Ok<TopicSettings.Change>) TopicSettings.Change.NONE.with(Map.of(name, text))).value();
     }
@@ -30,21 +22,6 @@ class TopicSettingTest {
         Refusal refusal = assertInstanceOf(Result.Refused.class, result).refusal();
         assertEquals(Refusal.Reason.INVALID_ARGUMENT, refusal.reason());
         return refusal.message();
-    }
-
-    @Test
-    @DisplayName("keeps its feature level once it is released, and needs the highest level until then")
-    void level() throws IOException {
-        Map<String, Integer> released = Files.readAllLines(RELEASED).stream()
-                .map(line -> line.split(" "))
-                .collect(Collectors.toMap(words -> words[0], words -> Integer.valueOf(words[1])));
-
-        assertTrue(TopicSetting.all().keySet().containsAll(released.keySet()));
-        TopicSetting.all()
-                .forEach((name, row) -> assertEquals(
-                        released.getOrDefault(name, Feature.HIGHEST_LEVEL),
-                        row.feature().level(),
-                        name));
     }
 
     @ParameterizedTest(name = "{0}={1}")

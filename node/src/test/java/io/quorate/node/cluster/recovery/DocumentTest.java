@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.internal.v1.PlannedGroup;
 import io.quorate.internal.v1.RecoveryPlan;
+import io.quorate.internal.v1.StoredLife;
 import io.quorate.internal.v1.SurveyedLog;
 import io.quorate.internal.v1.SurvivorReport;
 import java.util.List;
@@ -12,18 +13,25 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Every release that knows feature level 3 must write and read these lines. */
-@DisplayName("A log from set-aside/ has the bytes of level 3")
+@DisplayName("A damaged log from set-aside/ has the bytes of level 3")
 class DocumentTest {
     @Test
-    @DisplayName("in a report")
+    @DisplayName("in a report, which also has the content of the file LIFE")
     void report() {
-        String line = "quorate-report-1 QggIByADKChgAv4rw7I=";
+        String line = "quorate-report-1 GggqBggHcAR4N0IMCAcgAygoYAJoBHA322EpuA==";
         SurvivorReport report = SurvivorReport.newBuilder()
+                .setLife(StoredLife.newBuilder()
+                        .addRestarted(PlannedGroup.newBuilder()
+                                .setGroupId(7)
+                                .setEndTerm(4)
+                                .setEndIndex(55)))
                 .addLogs(SurveyedLog.newBuilder()
                         .setGroupId(7)
                         .setLastTerm(3)
                         .setLastIndex(40)
-                        .setSetAsideNumber(2))
+                        .setSetAsideNumber(2)
+                        .setEndTerm(4)
+                        .setEndIndex(55))
                 .build();
 
         assertEquals(line, Document.REPORT.line(report.toByteArray()));
@@ -35,13 +43,15 @@ class DocumentTest {
     @Test
     @DisplayName("in a plan")
     void plan() {
-        String line = "quorate-plan-1 Kg4IBxIGb3JkZXJzOAFoArS5uyY=";
+        String line = "quorate-plan-1 KhIIBxIGb3JkZXJzOAFoAnAEeDeYAYaA";
         RecoveryPlan plan = RecoveryPlan.newBuilder()
                 .addGroups(PlannedGroup.newBuilder()
                         .setGroupId(7)
                         .setTopic("orders")
                         .setSourceNodeId(1)
-                        .setSetAsideNumber(2))
+                        .setSetAsideNumber(2)
+                        .setEndTerm(4)
+                        .setEndIndex(55))
                 .build();
 
         assertEquals(line, new Plan(plan).line());

@@ -13,6 +13,8 @@ import io.quorate.node.api.OffsetApi.Sender;
 import io.quorate.node.cluster.coordinator.state.Command.Cause;
 import io.quorate.node.cluster.coordinator.state.Command.Grant;
 import io.quorate.node.cluster.coordinator.state.Command.NewOffset;
+import io.quorate.node.cluster.namespace.CopiedLimits;
+import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.Payload;
@@ -21,7 +23,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -127,6 +131,29 @@ class StoredGroupsTest {
 
         assertEquals(entry, CommandCodec.entry(capacity, true, List.of(CommandCodec.encode(commands.get(0)))));
         assertEquals(new CommandCodec.Batch(true, capacity, true, commands), CommandCodec.decode(entry));
+    }
+
+    @Test
+    @DisplayName("keep the bytes of the limits of namespaces, which give a snapshot version 4")
+    void versionFour() {
+        CopiedLimits limits = new CopiedLimits(new TreeMap<>(Map.of(
+                "a.",
+                new TreeMap<>(Map.of(
+                        Limit.GROUPS,
+                        new CopiedLimits.Bound(5, true),
+                        Limit.OFFSETS,
+                        new CopiedLimits.Bound(300, false))))));
+        String stored = "0102612e" + "02" + "020501" + "03ac0200";
+        Payload entry = Payload.wrap(HexFormat.of().parseHex("020101" + "001a" + stored));
+        Payload snapshot = Payload.wrap(HexFormat.of().parseHex("04000000" + stored));
+        AppliedGroups restored = new AppliedGroups(true);
+
+        state.apply(entry);
+        restored.restore(snapshot);
+
+        assertEquals(entry, entryOf(true, List.of(new Command.CopyLimits(limits))));
+        assertEquals(snapshot, state.snapshot());
+        assertEquals(snapshot, restored.snapshot());
     }
 
     @Test
