@@ -3,6 +3,7 @@ package io.quorate;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.feature.Feature;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,7 +16,8 @@ import java.util.Optional;
 public enum ReleasedBuild {
     FIRST("744bd9c", 0),
     SECOND("1c4b6be", 1),
-    THIRD("d1ac6d1", 2);
+    THIRD("d1ac6d1", 2),
+    FOURTH("c9c0f8d", 3);
 
     private final String commit;
     private final int featureLevel;
@@ -28,6 +30,10 @@ public enum ReleasedBuild {
     /** The highest level that this release knows. */
     public int featureLevel() {
         return featureLevel;
+    }
+
+    public boolean knows(Feature feature) {
+        return featureLevel >= feature.level();
     }
 
     public Path directory() {

@@ -30,6 +30,7 @@ import io.quorate.live.Await;
 import io.quorate.live.LiveCluster;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.config.NodeConfigLoader;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionStateMachine;
 import io.quorate.node.replication.replica.Replica;
@@ -61,6 +62,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -384,20 +386,26 @@ class HolesTest {
     @ParameterizedTest(name = "{0}")
     @EnumSource(ReleasedBuild.class)
     @Tag("releases")
-    @DisplayName("the command of a release fails at the hole after its records, and names the cure")
-    void releasedCommand(ReleasedBuild release) throws Exception {
+    @DisplayName("the command of a release skips holes if it knows them, and otherwise fails at one and names the cure")
+    void releasedCommand(ReleasedBuild release, @TempDir Path directory) throws Exception {
         ProcessBuilder command = new ProcessBuilder(
                 release.directory().resolve("bin/quorate").toString(),
                 "read",
                 TOPIC + "/0@75",
                 "-b",
                 server.clientAddress());
-        Process read = command.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+        Path output = directory.resolve("output");
+        Process read = command.redirectOutput(output.toFile()).start();
 
         String errors = new String(read.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
 
-        assertNotEquals(0, read.waitFor());
-        assertTrue(errors.contains("upgrade the client"), errors);
+        if (release.knows(Feature.COMPACTION)) {
+            assertEquals(0, read.waitFor(), errors);
+            assertEquals(visible(75, END, END).size() * (VALUE_BYTES + 1L), Files.size(output));
+        } else {
+            assertNotEquals(0, read.waitFor());
+            assertTrue(errors.contains("upgrade the client"), errors);
+        }
     }
 
     @Test

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The release has no failure detector, so its nodes and those of this build find a lost leader in different ways. */
 @Tag("releases")
-@DisplayName("A cluster with nodes of the last release and of this build")
+@DisplayName("A cluster with nodes of feature level 2 and of this build")
 class MixedFailoverLiveTest {
     private static final int RATE = 1_000;
 

@@ -64,6 +64,8 @@ class UpgradeLiveTest {
             "QUORATE_LOG_ZERO_AHEAD_BYTES", "64KiB",
             "QUORATE_LOG_RETENTION_CHECK_INTERVAL_MS", "500");
 
+    private static final String AT_LATEST_LEVEL = "\"featureLevel\":" + Feature.HIGHEST_LEVEL + ",\"upgrade\":\"\"";
+    private static final String FORK = "fork";
     private static final int RATE = 1_000;
     private static final int RECORDS = 20_000;
     private static final int TRIMMED = 15_000;
@@ -90,7 +92,10 @@ class UpgradeLiveTest {
     private String run(List<String> with, String... verb) {
         List<String> patient = new ArrayList<>(List.of(verb));
         patient.addAll(List.of("--timeout", "60s"));
-        QuorateProcess.Outcome outcome = cluster.quorate(with, patient.toArray(String[]::new));
+        String[] arguments = patient.toArray(String[]::new);
+        // The verbs of this build need no process of their own.
+        QuorateProcess.Outcome outcome =
+                with.equals(latest) ? cluster.quorate(arguments) : cluster.quorate(with, arguments);
         assertEquals(0, outcome.exitCode(), () -> String.join(" ", verb) + ": " + outcome + cluster.logs());
         return outcome.output();
     }
@@ -196,7 +201,7 @@ class UpgradeLiveTest {
                             node.getStatus(GetStatusRequest.getDefaultInstance())
                                     .getStatus())
                     .filter(found -> found.getHealth() == Health.HEALTH_HEALTHY));
-            boolean reports = release.featureLevel() >= Feature.NODE_REPORTS.level();
+            boolean reports = release.knows(Feature.NODE_REPORTS);
             assertEquals(reports ? List.of() : List.of(3), status.getCoverage().getOlderNodeIdsList());
             assertEquals(
                     reports ? Presence.PRESENCE_UP : Presence.PRESENCE_OLDER_RELEASE,
@@ -225,19 +230,26 @@ class UpgradeLiveTest {
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(ReleasedBuild.class)
-    @DisplayName("whose nodes were all killed opens whole with this build")
+    @DisplayName("whose nodes were all killed opens whole with this build, and so does its archive")
     void killed(ReleasedBuild release) throws Exception {
         released = release.launcher();
-        boolean hasGroupsAndUsers = release.featureLevel() >= 1;
-        try (LiveCluster started = LiveCluster.start(directory, 3, SMALL_SEGMENTS, released);
+        boolean hasGroupsAndUsers = release.knows(Feature.SECURITY);
+        boolean hasArchive = release.knows(Feature.ARCHIVE);
+        try (LiveCluster started = LiveCluster.start(directory, 3, settingsOf(release), released);
                 QuorateClient connected = started.connect()) {
             cluster = started;
             client = connected;
             fill();
+            if (hasArchive) {
+                levelThree().write();
+            }
             if (hasGroupsAndUsers) {
                 fillGroupsAndUsers();
             }
             List<Object> groupsAndUsers = hasGroupsAndUsers ? groupsAndUsers() : List.of();
+            if (hasArchive) {
+                levelThree().awaitArchived();
+            }
             // With a journal, only the journal has this record when the nodes are killed.
             try (PartitionWriter writer = client.writer("history", 0, ProducerConfig.DEFAULT)) {
                 writer.append(List.of(LogRecord.of(new byte[1]))).join();
@@ -245,13 +257,66 @@ class UpgradeLiveTest {
             Map<String, List<String>> before = contents();
 
             cluster.nodes().forEach(node -> node.process().kill());
+            if (hasArchive) {
+                restoreFork(); // Now, while only the release has written to the archive.
+            }
             cluster.nodes().forEach(node -> node.start(latest));
             awaitLatestLevel(LiveCluster.START_LIMIT);
 
             assertEquals(before, contents());
             assertEquals(groupsAndUsers, hasGroupsAndUsers ? groupsAndUsers() : List.of());
+            if (hasArchive) {
+                levelThree().assertIsWhole();
+                cluster.nodes().forEach(node -> node.process().kill());
+                assertForkHas(before, groupsAndUsers);
+            }
         } catch (AssertionError | QuorateException failure) {
             throw new AssertionError(failure.getMessage() + (cluster == null ? "" : cluster.logs()), failure);
+        }
+    }
+
+    private Map<String, String> settingsOf(ReleasedBuild release) throws IOException {
+        Map<String, String> settings = new TreeMap<>(SMALL_SEGMENTS);
+        if (release.knows(Feature.ARCHIVE)) {
+            settings.put("QUORATE_ARCHIVE_URL", archive());
+            settings.put("QUORATE_ARCHIVE_INTERVAL_MS", "1000");
+        }
+        return settings;
+    }
+
+    private String archive() throws IOException {
+        return Files.createDirectories(directory.resolve("archive")).toString();
+    }
+
+    private LevelThreeData levelThree() {
+        return new LevelThreeData(cluster, client);
+    }
+
+    private void restoreFork() throws IOException {
+        String data = LiveCluster.dataOf(Files.createDirectory(directory.resolve(FORK)), 1)
+                .toString();
+        QuorateProcess.Outcome verified = cluster.quorate("archive", "verify", archive());
+        assertEquals(0, verified.exitCode(), verified::toString);
+        QuorateProcess.Outcome restored =
+                cluster.quorate("archive", "restore", archive(), data, "--cluster-id", FORK, "--nodes", "1");
+        assertEquals(0, restored.exitCode(), restored::toString);
+    }
+
+    private void assertForkHas(Map<String, List<String>> records, List<Object> groupsAndUsers) throws IOException {
+        Map<String, String> settings = Map.of("QUORATE_CLUSTER_ID", FORK, "QUORATE_ARCHIVE_URL", archive());
+        try (LiveCluster fork = LiveCluster.start(directory.resolve(FORK), 1, settings, latest);
+                QuorateClient connected = fork.connect()) {
+            cluster = fork;
+            client = connected;
+            Map<String, List<String>> restored = contents();
+            // No receipt need cover the one record that was appended just before the kill.
+            String last = FILLED.get(0).toString();
+            if (restored.get(last).size() == RECORDS) {
+                restored.get(last).add(records.get(last).get(RECORDS));
+            }
+            assertEquals(records, restored);
+            assertEquals(groupsAndUsers, groupsAndUsers());
+            levelThree().assertIsWhole();
         }
     }
 
@@ -301,13 +366,12 @@ class UpgradeLiveTest {
     }
 
     private void awaitLatestLevel(Duration limit) {
-        Await.until("the feature level rises", limit, () -> status().contains(
-                        "\"featureLevel\":" + Feature.HIGHEST_LEVEL + ",\"upgrade\":\"\""));
+        Await.slowly("the feature level rises", limit, () -> status().contains(AT_LATEST_LEVEL));
     }
 
     /** Neither an older nor a newer node may report success for a change that the older one cannot apply. */
     private void assertReplicasCannotChangeTooEarly(ReleasedBuild release) {
-        if (release.featureLevel() >= Feature.REPLICA_COUNT.level()) {
+        if (release.knows(Feature.REPLICA_COUNT)) {
             return;
         }
         QuorateException refusal =
@@ -321,6 +385,7 @@ class UpgradeLiveTest {
     void upgrade(ReleasedBuild release) throws Exception {
         released = release.launcher();
         boolean isFirst = release == ReleasedBuild.FIRST;
+        boolean levelRises = release.featureLevel() < Feature.HIGHEST_LEVEL;
         try (LiveCluster started = LiveCluster.start(directory, 3, SMALL_SEGMENTS, released);
                 QuorateClient connected = started.connect()) {
             cluster = started;
@@ -351,10 +416,9 @@ class UpgradeLiveTest {
 
                 assertNodeThreeIsOlderAndNotDead(release);
                 String halfWay = status();
-                assertTrue(
-                        halfWay.contains("feature level " + release.featureLevel() + " of " + Feature.HIGHEST_LEVEL
-                                + "; waits for node 3 to run the latest release"),
-                        halfWay);
+                String waiting = "feature level " + release.featureLevel() + " of " + Feature.HIGHEST_LEVEL
+                        + "; waits for node 3 to run the latest release";
+                assertTrue(halfWay.contains(levelRises ? waiting : AT_LATEST_LEVEL), halfWay);
                 run(released, "topic", "create", "half-way", "--partitions", "3", "--replicas", "3");
 
                 restart(cluster.node(3), latest, load);
@@ -367,11 +431,14 @@ class UpgradeLiveTest {
                 load.finish();
                 load.verify(0);
             }
-            assertEquals(0, bench.awaitExit(BENCH_LIMIT), () -> readBench() + cluster.logs());
-            LOG.info("the released client meanwhile: {}", readBench());
             assertEquals(before, contents());
             useAs(released, "by-released-client");
             bothClientsReadBothVersions(versions);
+            assertEquals(0, bench.awaitExit(BENCH_LIMIT), () -> readBench() + cluster.logs());
+            LOG.info("the released client meanwhile: {}", readBench());
+            if (!levelRises) {
+                return; // The release is not too old for this cluster.
+            }
             LiveCluster.Node third = cluster.node(3);
             third.process().terminate();
             third.process().awaitExit(Duration.ofSeconds(30));
@@ -456,7 +523,7 @@ class UpgradeLiveTest {
         assertTrue(node.log().contains("written by a newer release: format version 3"), node.log());
 
         String data = node.data().toString();
-        assertEquals(0, cluster.quorate(latest, "log", "settle", data).exitCode());
+        assertEquals(0, cluster.quorate("log", "settle", data).exitCode());
         assertEquals(0, cluster.quorate(released, "log", "verify", data).exitCode());
     }
 
@@ -467,12 +534,13 @@ class UpgradeLiveTest {
                 + "; start it with the release that the other nodes run";
         Await.until("the old node is told why it is turned away", LiveCluster.START_LIMIT, () -> node.log()
                 .contains(cure));
-        Await.until("the status names it", LiveCluster.START_LIMIT, () -> status().contains(
+        Await.slowly("the status names it", LiveCluster.START_LIMIT, () -> status().contains(
                         "node " + node.id() + " runs an older release than the cluster needs"));
 
         node.process().kill();
         node.start(latest);
 
-        Await.until("it is a member again", LiveCluster.START_LIMIT, () -> status().contains("\"health\":\"healthy\""));
+        Await.slowly(
+                "it is a member again", LiveCluster.START_LIMIT, () -> status().contains("\"health\":\"healthy\""));
     }
 }
