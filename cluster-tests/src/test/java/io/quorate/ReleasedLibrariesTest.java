@@ -42,6 +42,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 @DisplayName("A Java program that was written against a release")
 @Tag("releases")
 class ReleasedLibrariesTest {
+    /** These classes follow from the .proto files, which have a test of their own. Comparing them takes long. */
+    private static final List<String> GENERATED = List.of("io/quorate/v1/", "io/quorate/internal/v1/");
+
     static Stream<Arguments> libraries() {
         Stream<Arguments> ofAll = Stream.of(ReleasedBuild.values())
                 .flatMap(release -> Stream.of(
@@ -64,6 +67,10 @@ class ReleasedLibrariesTest {
         } catch (URISyntaxException impossible) {
             throw new IllegalStateException(impossible);
         }
+        return archiveOf(built, files);
+    }
+
+    private static JApiCmpArchive archiveOf(Path built, Predicate<String> files) throws IOException {
         if (Files.isDirectory(built)) {
             return packed(built, files);
         }
@@ -78,24 +85,21 @@ class ReleasedLibrariesTest {
                 Stream<Path> found = Files.walk(root)) {
             for (Path file : found.filter(Files::isRegularFile).toList()) {
                 String name = root.relativize(file).toString();
-                if (files.test(name)) {
+                if (files.test(name) && GENERATED.stream().noneMatch(name::startsWith)) {
                     packed.putNextEntry(new ZipEntry(name));
                     Files.copy(file, packed);
                 }
             }
         }
-        return new JApiCmpArchive(jar.toByteArray(), "today.jar", "today");
+        return new JApiCmpArchive(jar.toByteArray(), "module.jar", "any");
     }
 
-    private static List<String> breaks(ReleasedBuild release, String module, JApiCmpArchive today) {
+    private static List<String> breaks(ReleasedBuild release, String module, JApiCmpArchive today) throws IOException {
         JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
         options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
-        // Generated classes follow from the .proto files, which have a test of their own. Internal packages are no API.
-        Predicate<JApiClass> offered =
-                type -> !type.getFullyQualifiedName().matches("io\\.quorate\\.v1\\..*|.*\\.internal\\..*");
+        Predicate<JApiClass> offered = type -> !type.getFullyQualifiedName().contains(".internal.");
         Path released = release.directory().resolve("lib");
-        JApiCmpArchive before = new JApiCmpArchive(
-                released.resolve("quorate-" + module + "-0.1.0-SNAPSHOT.jar").toFile(), "released");
+        JApiCmpArchive before = archiveOf(released.resolve("quorate-" + module + "-0.1.0-SNAPSHOT.jar"), file -> true);
         List<JApiClass> types = new JarArchiveComparator(options).compare(before, today);
         Set<String> open = types.stream()
                 .filter(ReleasedLibrariesTest::isOpen)
