@@ -6,6 +6,7 @@ import io.quorate.kafka.clients.Driver;
 import io.quorate.kafka.clients.Programs;
 import io.quorate.live.LiveCluster;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,11 +51,9 @@ public final class KafkaBroker implements AutoCloseable {
                                 String.join("\n", settings),
                                 ScramLoginModule.class.getName()))
                 .toString();
-        try (Driver format =
-                java("kafka.tools.StorageTool", "format", "--cluster-id=" + Uuid.randomUuid(), "--config=" + config)) {
-            format.finish();
-        }
-        process = java("kafka.Kafka", config);
+        List<String> command = new ArrayList<>(Programs.java("kafka-broker", FormatAndRun.class.getName()));
+        command.add(config);
+        process = Driver.inProcess(command);
     }
 
     public String address() {
@@ -70,10 +69,20 @@ public final class KafkaBroker implements AutoCloseable {
         process.await("Kafka listens", () -> LoopbackPorts.isListening(ports.get(0)));
     }
 
-    private static Driver java(String mainClass, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(Programs.java("kafka-broker", mainClass));
-        command.addAll(List.of(arguments));
-        return Driver.inProcess(command);
+    /** Kafka's storage tool loads much of the broker, so both run in one JVM. The argument is the file of properties. */
+    public static final class FormatAndRun {
+        private FormatAndRun() {}
+
+        public static void main(String[] arguments) throws ReflectiveOperationException {
+            String[] format = {"format", "--cluster-id=" + Uuid.randomUuid(), "--config=" + arguments[0]};
+            Object status = Class.forName("kafka.tools.StorageTool")
+                    .getMethod("execute", String[].class, PrintStream.class)
+                    .invoke(null, format, System.err);
+            if (!status.equals(0)) {
+                throw new IllegalStateException("the storage tool has ended with " + status);
+            }
+            Class.forName("kafka.Kafka").getMethod("main", String[].class).invoke(null, (Object) arguments);
+        }
     }
 
     @Override

@@ -70,7 +70,8 @@ final class MovingGuide {
                 "PATH=" + bin + ":" + System.getenv("PATH"),
                 "JAVA_HOME=" + System.getProperty("java.home"),
                 "QUORATE_BOOTSTRAP=" + quorate.uri(),
-                "QUORATE_CDS=off"));
+                // The launcher takes the archive of classes that the build has made, and can make no other.
+                "XDG_CACHE_HOME=" + directory.resolve("missing")));
         command.addAll(loginOfAdministrator());
         command.addAll(
                 found.get(0).language().equals("python")

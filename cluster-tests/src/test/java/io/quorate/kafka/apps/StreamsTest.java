@@ -49,11 +49,10 @@ class StreamsTest {
     @Test
     @DisplayName(
             "counts each word once when its coordinator is killed, and after it has restored its state from the compacted changelog")
-    void killed(@TempDir Path state) throws Exception {
+    void killed(@TempDir Path state, @TempDir Path classes) throws Exception {
         cluster.createTopic(lines.name(), PARTITIONS);
         cluster.createTopic(counts.name(), PARTITIONS);
-        List<String> command =
-                new ArrayList<>(Programs.java("kafka-streams", Programs.file("kafka-streams/WordCount.java")));
+        List<String> command = new ArrayList<>(Programs.compile("kafka-streams", "WordCount", classes));
         command.addAll(List.of(cluster.kafkaAddress(), state.toString()));
         try (Driver streams = Driver.inProcess(command)) {
             feed();

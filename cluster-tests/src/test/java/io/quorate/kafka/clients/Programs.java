@@ -68,14 +68,26 @@ public final class Programs {
     }
 
     private static List<String> java(List<Path> classPath, String mainClass) {
-        return List.of(
+        return jvm(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-Xmx256m",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-cp",
                 joined(classPath),
                 mainClass);
+    }
+
+    /** The command for a JVM that lives for seconds, and spends most of them on loading classes. */
+    public static List<String> jvm(String java, String... arguments) {
+        Stream<String> quick = Stream.of(
+                java,
+                "-XX:+UseSerialGC",
+                "-Xmx256m",
+                "-XX:MetaspaceSize=256m", // Each growth would take a full collection.
+                "-XX:TieredStopAtLevel=1",
+                "-XX:Tier3InvocationThreshold=1000",
+                "-XX:-UsePerfData",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:-BytecodeVerificationRemote");
+        return Stream.concat(quick, Stream.of(arguments)).toList();
     }
 }
