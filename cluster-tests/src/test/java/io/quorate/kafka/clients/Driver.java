@@ -21,11 +21,16 @@ import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /** A running driver of a client, in a process or a thread. */
 public final class Driver implements AutoCloseable {
     public static final Duration LIMIT = Duration.ofSeconds(30);
+
+    private static final Duration MAX_PAUSE = Duration.ofMillis(300);
 
     /** A line of the output, and when it came. */
     public record Line(String text, long nanos) {}
@@ -132,8 +137,11 @@ public final class Driver implements AutoCloseable {
 
     /** Waits for a condition that needs this driver. A failure has the driver's errors. */
     public void await(String what, Await.Condition condition) {
+        long began = System.nanoTime();
         try {
             Await.until(what, LIMIT, () -> {
+                // Many conditions read a whole topic or ask over HTTP. Asked too often, they cost more than the driver.
+                awaitEnd(Math.min((System.nanoTime() - began) / 8, MAX_PAUSE.toNanos()));
                 boolean ended = status.isDone();
                 boolean holds = false;
                 try {
@@ -145,6 +153,14 @@ public final class Driver implements AutoCloseable {
             });
         } catch (AssertionError failure) {
             throw new AssertionError(failure.getMessage() + "\n" + errors(), failure);
+        }
+    }
+
+    private void awaitEnd(long nanos) throws InterruptedException {
+        try {
+            status.get(nanos, TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException ignored) {
+            // The caller looks at the status.
         }
     }
 
