@@ -92,7 +92,7 @@ enum Client {
                 Stream.concat(command.stream(), arguments.stream()).toList());
     }
 
-    static ClassLoader loader(String program) throws IOException {
+    static synchronized ClassLoader loader(String program) throws IOException {
         if (!LOADERS.containsKey(program)) {
             // The clients warn of each fault that a test causes.
             System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", System.getProperty("kafka.log", "error"));

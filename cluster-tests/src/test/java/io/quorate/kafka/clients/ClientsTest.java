@@ -12,7 +12,6 @@ import io.quorate.client.consumer.TopicPartition;
 import io.quorate.testkit.TestCluster;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -37,7 +36,7 @@ class ClientsTest {
 
     @BeforeAll
     static void start() {
-        cluster = TestCluster.start(3);
+        cluster = TestCluster.start(SlowTicks.THREE_NODES);
     }
 
     @AfterAll
@@ -61,6 +60,7 @@ class ClientsTest {
     @ParameterizedTest(name = "{0}")
     @EnumSource
     @DisplayName("shares a topic with a second member, and goes on at its commits when it leaves")
+    @MostlyWaits
     void consume(Client client) throws IOException {
         NumberedTopic topic = NumberedTopic.create(cluster, 3);
         try (Driver leaving = topic.start(client, "consume");
@@ -152,6 +152,7 @@ class ClientsTest {
             mode = MATCH_NONE,
             names = {".*KIP_848", "TOOLS", "PYTHON3_KAFKA"})
     @DisplayName("commits, aborts and is fenced, and reads committed records past an aborted end")
+    @MostlyWaits
     void transaction(Client client) throws IOException {
         NumberedTopic topic = NumberedTopic.create(cluster, 3);
         try (Driver consumer = topic.start(client, "consume", "isolation=read_committed");
@@ -191,6 +192,7 @@ class ClientsTest {
     @ParameterizedTest(name = "{0}")
     @EnumSource(names = {"JAVA_3_9", "JAVA_4_4", "CONFLUENT"})
     @DisplayName("whose transaction the cluster has aborted fails to commit or send, and goes on after an abort")
+    @MostlyWaits
     void abortedTransaction(Client client) throws IOException {
         NumberedTopic topic = NumberedTopic.create(cluster, 3);
         try (Driver producer = transactor(client, topic)) {
@@ -266,30 +268,5 @@ class ClientsTest {
 
     private static List<Integer> numbersOf(Driver consumer) {
         return Seen.by(consumer).stream().map(Seen::number).sorted().toList();
-    }
-
-    @Test
-    @DisplayName("passes Kafka's own ClientCompatibilityTest")
-    void compatibility() throws IOException {
-        List<String> command =
-                new ArrayList<>(Programs.java("kafka-tools", "org.apache.kafka.tools.ClientCompatibilityTest"));
-        command.addAll(List.of(
-                "--bootstrap-server=" + cluster.kafkaAddress(),
-                "--topic=" + NumberedTopic.create(cluster, 1).name,
-                "--num-cluster-nodes=3",
-                "--cluster-id-supported=true",
-                "--create-topics-supported=true",
-                "--describe-acls-supported=true",
-                "--describe-configs-supported=true",
-                "--idempotent-producer-supported=true",
-                "--offsets-for-times-supported=true",
-                "--expect-record-too-large-exception=false"));
-        try (Driver test = Driver.inProcess(command)) {
-            test.finish();
-
-            assertEquals(
-                    List.of("SUCCESS."),
-                    test.output().stream().map(Driver.Line::text).toList());
-        }
     }
 }

@@ -74,6 +74,7 @@ class CompactedTopicTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("clientsByCodecs")
     @DisplayName("gets the right table in each codec, through a killed leader, and after it has resumed in a hole")
+    @MostlyWaits
     void folds(List<Client> clients, List<String> theirCodecs) throws IOException {
         codecs = theirCodecs;
         write(key -> true, "first");

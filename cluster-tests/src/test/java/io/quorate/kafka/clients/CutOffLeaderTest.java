@@ -21,6 +21,7 @@ class CutOffLeaderTest {
     @ParameterizedTest(name = "{0}")
     @EnumSource(names = {"JAVA_4_4", "CONFLUENT"})
     @DisplayName("finds the new leader, although it still reaches the old one")
+    @MostlyWaits
     void leavesTheNode(Client client) throws IOException {
         NumberedTopic topic = NumberedTopic.create(cluster, 1);
         try (Driver producer = topic.start(client, "produce")) {

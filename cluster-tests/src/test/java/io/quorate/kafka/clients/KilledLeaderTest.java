@@ -37,6 +37,7 @@ class KilledLeaderTest {
     @ParameterizedTest(name = "{0}")
     @EnumSource
     @DisplayName("loses and reorders nothing as a producer and as a member, and doubles nothing if it is idempotent")
+    @MostlyWaits
     void killed(Client client) throws IOException {
         NumberedTopic topic = NumberedTopic.create(cluster, 3);
         try (Driver producer = topic.start(client, "produce");

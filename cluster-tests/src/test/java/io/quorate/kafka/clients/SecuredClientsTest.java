@@ -12,7 +12,6 @@ import io.quorate.client.security.Resource;
 import io.quorate.client.security.Rule;
 import io.quorate.client.security.SecurityAdmin;
 import io.quorate.testkit.TestCluster;
-import io.quorate.testkit.TestClusterConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +37,7 @@ class SecuredClientsTest {
 
     @BeforeAll
     static void start() {
-        cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSecurity());
+        cluster = TestCluster.start(SlowTicks.THREE_NODES.withSecurity());
     }
 
     @AfterAll
