@@ -26,6 +26,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
@@ -102,6 +104,8 @@ class CallerMatrixTest {
     /** One connection for each set of rights. */
     private static final Map<List<String>, RawClient> USERS = new LinkedHashMap<>();
 
+    private static final Map<ApiMessageType, int[]> VERSIONS = new EnumMap<>(ApiMessageType.class);
+
     private static SecuredKafka kafka;
     private static RawClient admin;
     private static Uuid orders;
@@ -132,6 +136,7 @@ class CallerMatrixTest {
     static void stop() {
         USERS.values().forEach(RawClient::close);
         USERS.clear();
+        VERSIONS.clear();
         admin.close();
         kafka.close();
     }
@@ -515,11 +520,15 @@ class CallerMatrixTest {
     }
 
     private static int[] versionsOf(Row row) {
-        return Arrays.stream(admin.versionsOf(row.api())).filter(row::existsIn).toArray();
+        return servedVersionsOf(row.api()).filter(row::existsIn).toArray();
     }
 
     private static int newestOf(ApiMessageType api) {
-        return Arrays.stream(admin.versionsOf(api)).max().orElseThrow();
+        return servedVersionsOf(api).max().orElseThrow();
+    }
+
+    private static IntStream servedVersionsOf(ApiMessageType api) {
+        return Arrays.stream(VERSIONS.computeIfAbsent(api, admin::versionsOf));
     }
 
     /** Sends the request in the newest version. */

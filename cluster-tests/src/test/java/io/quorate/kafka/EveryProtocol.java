@@ -37,12 +37,12 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
+import java.util.zip.CRC32;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -89,15 +89,24 @@ final class EveryProtocol implements AutoCloseable {
         @Override
         public String toString() {
             int ofHeaders = headers.stream()
-                    .map(header -> header.name() + "=" + digest(header.value()))
-                    .toList()
-                    .hashCode();
+                    .mapToInt(header -> 31 * header.name().hashCode() + checksum(header.value()))
+                    .reduce(1, (earlier, next) -> 31 * 31 * earlier + next);
             return "%s=%s, %d headers #%x, at %d"
                     .formatted(digest(key), digest(value), headers.size(), ofHeaders, millis);
         }
 
         private static String digest(byte[] bytes) {
-            return bytes == null ? "null" : bytes.length + " bytes #" + Integer.toHexString(Arrays.hashCode(bytes));
+            return bytes == null ? "null" : bytes.length + " bytes #" + Integer.toHexString(checksum(bytes));
+        }
+
+        /** A CRC is the only hash that is fast without the optimising compiler. That of no bytes is 0. */
+        private static int checksum(byte[] bytes) {
+            if (bytes == null) {
+                return -1;
+            }
+            CRC32 crc = new CRC32();
+            crc.update(bytes);
+            return (int) crc.getValue();
         }
     }
 

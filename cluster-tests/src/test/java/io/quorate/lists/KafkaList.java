@@ -5,10 +5,12 @@ import io.quorate.kafka.AnyVersion;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -32,6 +34,8 @@ record KafkaList(ApiMessageType api, short version, String path) {
     private static final int MAX_LIST_ELEMENTS = 15_000;
     private static final int MAX_ELEMENTS = 25_000;
     private static final int MAX_ELEMENTS_OF_NUMBERS = 50_000;
+
+    private static final Set<String> KINDS_OF_KEYS = Set.of("STRING", "UUID", "INT32");
 
     /**
      * Each list in the newest version that has it, and in the newest one that a node translates. A request that has changed
@@ -94,6 +98,11 @@ record KafkaList(ApiMessageType api, short version, String path) {
         private final int size;
         private final boolean inSequence;
         private final Map<String, Object> values;
+        private final String outerPath = path.substring(0, path.lastIndexOf('/'));
+
+        /** The names of types without their prefixes. A request has up to 250,000 fields, but few types. */
+        private final Map<String, String> kinds = new HashMap<>();
+
         private int fields = 4;
         private int elements;
 
@@ -128,7 +137,7 @@ record KafkaList(ApiMessageType api, short version, String path) {
         }
 
         private void writeList(Type list, Type element, String name, String at) {
-            int length = at.equals(path) ? size : at.equals(path.substring(0, path.lastIndexOf('/'))) ? copies() : 1;
+            int length = at.equals(path) ? size : at.equals(outerPath) ? copies() : 1;
             fields++;
             elements += length;
             if (list instanceof ArrayOf) {
@@ -136,17 +145,18 @@ record KafkaList(ApiMessageType api, short version, String path) {
             } else {
                 new ByteBufferAccessor(bytes).writeUnsignedVarint(length + 1);
             }
+            boolean isNumbered = inSequence && at.equals(path);
             for (int index = 0; index < length; index++) {
-                number = at.equals(path) && inSequence ? index : -1;
+                number = isNumbered ? index : -1;
                 write(element, name, at);
             }
             number = -1;
         }
 
         private Object valueOf(String type, String name) {
-            String kind = type.replace("COMPACT_", "").replace("NULLABLE_", "");
+            String kind = kinds.computeIfAbsent(type, full -> full.replaceAll("COMPACT_|NULLABLE_", ""));
             int key = number;
-            if (key >= 0 && List.of("STRING", "UUID", "INT32").contains(kind)) {
+            if (key >= 0 && KINDS_OF_KEYS.contains(kind)) {
                 number = -1;
                 return kind.equals("STRING")
                         ? TimedNode.name(key)
