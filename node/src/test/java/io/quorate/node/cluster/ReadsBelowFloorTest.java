@@ -366,6 +366,22 @@ class ReadsBelowFloorTest {
         assertEquals(Reason.HISTORY_CHANGED, refusal.reason());
         assertEquals("1", refusal.metadata().get("next_offset"));
         assertNull(finish(pausedAfter(1, between(new Offset(1, first), 100))).refusal);
+        assertEquals(new GenerationEnd(first, 1), endOf(first));
+    }
+
+    @Test
+    @DisplayName("a generation does not end before its removed records, which a consumer of Kafka may have read")
+    void generationEndsInHole() {
+        long first = topic.write("a=1").generation;
+        topic.write("b=1");
+        restartAll();
+        topic.write("b=2");
+        loseRecordByRestore();
+        topic.write("d=1");
+        pushOutOfTheLog();
+        restartAll();
+
+        assertEquals(new GenerationEnd(first, 2), endOf(first));
     }
 
     @Test

@@ -117,13 +117,19 @@ public record Base(Shelf shelf, Manifest manifest) {
     }
 
     /**
+     * Where the batches up to a generation end, and where the next batch begins. The records in between are removed, and
+     * their generation is unknown.
+     */
+    public record EarlyEnd(long offset, long nextBatchOffset) {}
+
+    /**
      * Finds the end of the batches up to a generation, if a batch of a later one starts before this offset. Generations
      * never fall, so it is a binary search.
      */
-    public OptionalLong findEarlyEnd(long generation, long offset) {
+    public Optional<EarlyEnd> findEarlyEnd(long generation, long offset) {
         long low = manifest.startOffset();
         if (offset <= low || isNoLaterBefore(generation, Math.min(offset, manifest.floor()))) {
-            return OptionalLong.empty();
+            return Optional.empty();
         }
         long high = offset;
         while (low < high) {
@@ -135,9 +141,11 @@ public record Base(Shelf shelf, Manifest manifest) {
                 low = next.get(0).nextOffset();
             }
         }
-        return read(low, 0).stream().limit(1).anyMatch(later -> later.baseOffset() < offset)
-                ? OptionalLong.of(low)
-                : OptionalLong.empty();
+        long end = low;
+        return read(end, 0).stream()
+                .findFirst()
+                .filter(later -> later.baseOffset() < offset)
+                .map(later -> new EarlyEnd(end, Math.max(end, later.baseOffset())));
     }
 
     /** This is the usual case. The manifest shows it for a reader of the log, who must not depend on the bucket. */

@@ -4,6 +4,7 @@ package io.quorate.node.replication.partition;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.GenerationEnd;
 import io.quorate.node.api.Result;
+import io.quorate.node.replication.base.Base.EarlyEnd;
 import io.quorate.node.replication.base.Manifest.Break;
 import io.quorate.node.replication.partition.PartitionLog.End;
 import io.quorate.node.replication.replica.Replica;
@@ -174,8 +175,8 @@ final class History {
                 log.findEarlyEnd(
                         generation,
                         ok.value().orElse(offset),
-                        found -> answer.accept(
-                                found.flatMap(end -> end.isPresent() ? changedAt(end.getAsLong()) : changed)));
+                        found -> answer.accept(found.flatMap(
+                                end -> end.isPresent() ? changedAt(end.get().offset()) : changed)));
             } else {
                 answer.accept(changed);
             }
@@ -238,7 +239,16 @@ final class History {
     void endOf(long generation, Consumer<Result<GenerationEnd>> answer) {
         findEnd(
                 mayBeOfOtherHistory(generation) ? lastBeforeFirstBreak() : generation,
-                found -> answer.accept(found.flatMap(end ->
-                        new Result.Ok<>(new GenerationEnd(Math.min(generation, end.generation()), end.offset())))));
+                found -> found.orRefuse(answer, end -> endAtPackedElection(generation, end, answer)));
+    }
+
+    /** As in {@link #compare}, a reader is sent back only if it would otherwise skip a packed batch of a later generation. */
+    private void endAtPackedElection(long generation, End end, Consumer<Result<GenerationEnd>> answer) {
+        log.findEarlyEnd(
+                generation,
+                end.offset(),
+                found -> answer.accept(found.map(early -> new GenerationEnd(
+                        Math.min(generation, end.generation()),
+                        early.map(EarlyEnd::nextBatchOffset).orElse(end.offset())))));
     }
 }

@@ -150,7 +150,7 @@ final class PackedRecords {
     }
 
     /** See {@link Base#findEarlyEnd}. */
-    void findEarlyEnd(long generation, long offset, Consumer<Result<OptionalLong>> answer) {
+    void findEarlyEnd(long generation, long offset, Consumer<Result<Optional<Base.EarlyEnd>>> answer) {
         search(base -> base.findEarlyEnd(generation, offset), answer);
     }
 

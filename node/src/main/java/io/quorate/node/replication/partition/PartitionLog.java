@@ -588,9 +588,9 @@ public class PartitionLog {
     }
 
     /** See {@link Base#findEarlyEnd}. */
-    void findEarlyEnd(long generation, long offset, Consumer<Result<OptionalLong>> answer) {
+    void findEarlyEnd(long generation, long offset, Consumer<Result<Optional<Base.EarlyEnd>>> answer) {
         if (replica.base().isLost() || !hasPackedRecords()) {
-            answer.accept(new Result.Ok<>(OptionalLong.empty()));
+            answer.accept(new Result.Ok<>(Optional.empty()));
         } else {
             packed.findEarlyEnd(generation, offset, answer);
         }
