@@ -111,7 +111,19 @@ final class DiscardingSource implements Source {
     @Override
     public void close() {
         channels.close();
+        drain();
         client.close();
+    }
+
+    /** gRPC frees the buffers of a blocking call only as its responses are read, also after its channel has closed. */
+    private void drain() {
+        try {
+            while (call != null && call.hasNext()) {
+                call.next();
+            }
+        } catch (StatusRuntimeException closed) {
+            call = null;
+        }
     }
 
     /** Takes from a {@link ReadResponse} only the offset after its last batch; 0 if it has none. */

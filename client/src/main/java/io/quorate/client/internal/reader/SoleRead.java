@@ -76,6 +76,8 @@ final class SoleRead implements ReadStream {
         if (!ended) {
             ended = true;
             call.cancel("the reader was closed", null);
+            // If the connection has closed, gRPC keeps the call and its unread responses until they are asked for.
+            call.request(Integer.MAX_VALUE);
         }
     }
 

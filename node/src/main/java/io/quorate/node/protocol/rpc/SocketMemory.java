@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc;
 
+import io.grpc.ClientCall;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
@@ -67,6 +68,15 @@ public final class SocketMemory {
             LOG.warn("a call or connection ends, because there is no direct memory for it: {}", noMemory.getMessage());
             return false;
         }
+    }
+
+    /**
+     * Cancels a call that may have responses which were not asked for. Its listener may still get them. A cancellation goes
+     * through the call's connection. If that has closed, gRPC keeps the buffers and the call until they are read.
+     */
+    public static void abandon(ClientCall<?, ?> call, String why) {
+        call.cancel(why, null);
+        call.request(Integer.MAX_VALUE);
     }
 
     /** Bytes that were taken from the operating system and not given back, in use or not. */

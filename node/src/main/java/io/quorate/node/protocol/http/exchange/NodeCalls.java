@@ -186,7 +186,7 @@ public final class NodeCalls {
         ClientCall<?, ?> call = current;
         current = null;
         if (call != null) {
-            call.cancel("the HTTP client no longer needs it", null);
+            SocketMemory.abandon(call, "the HTTP client no longer needs it");
         }
     }
 

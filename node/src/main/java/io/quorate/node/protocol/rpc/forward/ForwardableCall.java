@@ -124,12 +124,14 @@ final class ForwardableCall<Q, P> extends SimpleForwardingServerCall<Q, P> {
         @Override
         public void onCancel() {
             release();
+            hop.ifPresent(Hop::onClientGone);
             super.onCancel();
         }
 
         @Override
         public void onComplete() {
             release();
+            hop.ifPresent(Hop::onClientGone);
             super.onComplete();
         }
     }

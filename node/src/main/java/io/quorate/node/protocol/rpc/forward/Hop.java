@@ -109,7 +109,15 @@ final class Hop<Q, P> extends ClientCall.Listener<P> {
         if (!unary && !ended) {
             ended = true;
             refuse(refusal);
-            leader.cancel(refusal.message(), null);
+            SocketMemory.abandon(leader, refusal.message());
+        }
+    }
+
+    /** A unary call has asked for its response, so the cancellation of its context ends it. */
+    void onClientGone() {
+        if (!unary && !ended) {
+            ended = true;
+            SocketMemory.abandon(leader, "the call of the client has ended");
         }
     }
 

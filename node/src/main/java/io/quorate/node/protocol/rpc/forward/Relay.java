@@ -150,7 +150,7 @@ final class Relay<Q, P> {
             release();
             tellClient.run();
             if (node != null) {
-                node.cancel("the call of the client has ended", null);
+                SocketMemory.abandon(node, "the call of the client has ended");
             }
         }
     }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.Context;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
@@ -150,6 +151,17 @@ class ForwarderTest {
         Metadata trailers = Status.trailersFromThrowable(assertThrows(ExecutionException.class, answer::get));
         assertEquals("false", trailers.get(Metadata.Key.of("quorate-retryable", Metadata.ASCII_STRING_MARSHALLER)));
         assertEquals(Reason.NO_LEADER, reasonOf(() -> blocking().getTail(TAIL)));
+    }
+
+    @Test
+    @DisplayName("frees a paused read whose client leaves after the leader has died")
+    void abandonedRead() throws Exception {
+        AbandonedRead read = new AbandonedRead();
+        Channel source = serve(
+                new AbandonedRead.Source(), new Addressee("ours", new NodeId(2)), new UnreadBudget(64 << 20, loop));
+        toLeader = Optional.of(ClientInterceptors.intercept(source, read));
+
+        read.assertEnds(follower, servers.get(2), channels.get(2));
     }
 
     @Test

@@ -127,6 +127,15 @@ class RelaysTest {
     }
 
     @Test
+    @DisplayName("frees a paused read whose client leaves after that node has died")
+    void abandonedRead() throws Exception {
+        AbandonedRead read = new AbandonedRead();
+        toNamed = Optional.of(ClientInterceptors.intercept(serve(new AbandonedRead.Source().bindService()), read));
+
+        read.assertEnds(entrance, servers.get(2), channels.get(2));
+    }
+
+    @Test
     @DisplayName("says that nothing was sent while it has no contact with that node")
     void noContact() throws Exception {
         toNamed = Optional.empty();
