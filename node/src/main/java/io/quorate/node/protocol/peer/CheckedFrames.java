@@ -52,12 +52,18 @@ final class CheckedFrames extends ChannelDuplexHandler {
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise done) {
         ByteBuf bytes = (ByteBuf) message;
-        if (unframedBytes + bytes.readableBytes() > MAX_PAYLOAD_BYTES) {
-            endFrame(context);
-        }
-        while (bytes.readableBytes() > MAX_PAYLOAD_BYTES) {
-            add(bytes.readRetainedSlice(MAX_PAYLOAD_BYTES), context.newPromise());
-            endFrame(context);
+        try {
+            if (unframedBytes + bytes.readableBytes() > MAX_PAYLOAD_BYTES) {
+                endFrame(context);
+            }
+            while (bytes.readableBytes() > MAX_PAYLOAD_BYTES) {
+                add(bytes.readRetainedSlice(MAX_PAYLOAD_BYTES), context.newPromise());
+                endFrame(context);
+            }
+        } catch (OutOfMemoryError noHeader) {
+            // Netty fails the write, but leaves its buffer to this handler.
+            bytes.release();
+            throw noHeader;
         }
         add(bytes, done);
         writeFrames(context);

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
+import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
@@ -208,5 +209,24 @@ class CheckedFramesTest {
         receiver.writeInbound(sender.outboundMessages().toArray());
 
         assertSame(payload, receiver.<ByteBuf>readInbound().array());
+    }
+
+    @ParameterizedTest(name = "{0} bytes")
+    @ValueSource(ints = {1, CheckedFrames.MAX_PAYLOAD_BYTES, 3 * CheckedFrames.MAX_PAYLOAD_BYTES})
+    @DisplayName("frees the buffers of its writes if there is no memory for a header")
+    void noMemory(int bytes) {
+        EmbeddedChannel sender = new EmbeddedChannel(new CheckedFrames(why -> {}));
+        sender.config().setAllocator(new PooledByteBufAllocator() {
+            @Override
+            public ByteBuf ioBuffer(int capacity) {
+                throw new OutOfMemoryError("no direct memory");
+            }
+        });
+        List<ByteBuf> writes = List.of(Unpooled.wrappedBuffer(noise(bytes)), Unpooled.wrappedBuffer(noise(bytes)));
+
+        writes.forEach(sender::write);
+        sender.close().syncUninterruptibly();
+
+        assertEquals(List.of(0, 0), writes.stream().map(ByteBuf::refCnt).toList());
     }
 }
