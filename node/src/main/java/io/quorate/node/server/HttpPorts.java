@@ -3,6 +3,7 @@ package io.quorate.node.server;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -169,6 +170,9 @@ final class HttpPorts implements Backend {
                     .maxInboundMessageSize(Integer.MAX_VALUE)
                     .build();
             channel = open;
+        } else if (open.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+            // After a lack of memory or files, gRPC would refuse all calls for up to two minutes.
+            open.enterIdle();
         }
         return open;
     }

@@ -61,8 +61,7 @@ class HttpApiTest {
         return options(directory, httpPort, Map.of());
     }
 
-    private static ServerOptions options(Path directory, int httpPort, Map<String, String> environment)
-            throws IOException {
+    static ServerOptions options(Path directory, int httpPort, Map<String, String> environment) throws IOException {
         List<Integer> ports = FreePorts.take(3);
         String shared = "127.0.0.1:" + (httpPort == 0 ? ports.get(2) : httpPort);
         List<String> settings = List.of(
