@@ -39,6 +39,9 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
     /** A client that sends less is still silent. */
     private static final int PROGRESS_BYTES = 8 << 10;
 
+    /** A request overtakes those that make no progress while its first bytes arrive, this many. Calls in turns never do. */
+    private static final int OVERTAKING_BYTES = 128 << 10;
+
     /** The flag and the length in front of each gRPC message. */
     static final int PREFIX_BYTES = 5;
 
@@ -61,6 +64,9 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
 
     private long usedBytes;
     private long receivedBytes;
+
+    /** A call is overtaken if it has made no progress since the port had received fewer bytes than this. */
+    private long overtakenBelow;
 
     UnfinishedRequests(long limitBytes, Clock clock) {
         this.limitBytes = limitBytes;
@@ -106,8 +112,8 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
 
     /**
      * A call also counts as stalled once others have sent a quarter of the limit, so that a quick client need not wait for
-     * the clock. That can happen to every call of a large crowd, and on a slow node every call gets old. So only silence
-     * ends those in the older half of the memory.
+     * the clock. That can happen to every call of a large crowd, and on a slow node every call gets old. So one in the
+     * older half of the memory ends only if it is silent, or if it is old and a quick one shows that the node is not to blame.
      */
     private Optional<Upload> stalest() {
         long now = clock.nanoTime();
@@ -115,10 +121,11 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
         Upload stalest = null;
         for (Upload holder : holders) {
             olderBytes += holder.neededBytes();
-            boolean isSlow = now - holder.sinceNanos >= MAX_AGE_NANOS
-                    || receivedBytes - holder.receivedAtProgress >= limitBytes / 4;
-            boolean hasStalled =
-                    now - holder.progressNanos >= MAX_SILENCE_NANOS || (isSlow && olderBytes > limitBytes / 2);
+            boolean isOld = now - holder.sinceNanos >= MAX_AGE_NANOS;
+            boolean isSlow = isOld || receivedBytes - holder.receivedAtProgress >= limitBytes / 4;
+            boolean hasStalled = now - holder.progressNanos >= MAX_SILENCE_NANOS
+                    || (isSlow && olderBytes > limitBytes / 2)
+                    || (isOld && holder.receivedAtProgress < overtakenBelow);
             boolean leavesNoRoom = holder.heldBytes > limitBytes / 2;
             if ((hasStalled || leavesNoRoom)
                     && (stalest == null || holder.receivedAtProgress < stalest.receivedAtProgress)) {
@@ -170,7 +177,9 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
 
         private long progressNanos;
 
-        /** The bytes that the port had received by then. */
+        /** The bytes that the port had received by these two times. */
+        private long receivedAtStart;
+
         private long receivedAtProgress;
 
         /** The part of the next message that gRPC has taken from the frames. */
@@ -194,6 +203,9 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
                 waitingBytes += bytes;
                 receivedBytes += bytes;
                 hold(heldBytes + bytes + FRAME_OVERHEAD_BYTES);
+                if (waitingBytes >= OVERTAKING_BYTES && waitingBytes - bytes < OVERTAKING_BYTES) {
+                    overtakenBelow = Math.max(overtakenBelow, receivedAtStart);
+                }
                 return bytes < MIN_SHARED_FRAME_BYTES || usedBytes > MAX_BYTES_WHILE_SHARING;
             }
         }
@@ -255,6 +267,7 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
                 receivedAtProgress = receivedBytes;
                 if (heldBytes == 0) {
                     sinceNanos = progressNanos;
+                    receivedAtStart = receivedBytes;
                     holders.add(this);
                 }
             }

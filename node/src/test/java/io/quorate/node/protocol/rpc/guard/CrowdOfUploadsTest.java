@@ -120,6 +120,42 @@ class CrowdOfUploadsTest {
         assertTrue(slow.stream().filter(call -> !call.ended).count() <= ROOM / 2);
     }
 
+    @ParameterizedTest(name = "{0} slow ones")
+    @ValueSource(ints = {ROOM / 4, ROOM / 2, ROOM - 1})
+    @DisplayName("after 30 s, slow ones give all of their memory to quick ones that need it")
+    void overtaken(int count) {
+        List<Call> slow = dripFor30Seconds(count);
+
+        List<Call> quick = Stream.generate(Call::new).limit(ROOM - 1).toList();
+        for (int round = 0; round < FRAMES; round++) {
+            quick.forEach(Call::sendFrame);
+        }
+
+        assertEquals(quick.size(), finished);
+        assertTrue(slow.stream().filter(call -> !call.ended).count() <= 1);
+    }
+
+    @Test
+    @DisplayName("slow ones finish beside quick ones while there is room for all")
+    void slowWithRoom() {
+        List<Call> slow = dripFor30Seconds(ROOM / 2);
+
+        new Call().finish();
+        slow.forEach(Call::finish);
+
+        assertEquals(slow.size() + 1, finished);
+    }
+
+    /** The calls send most of their requests at once, and then just enough not to be silent. */
+    private List<Call> dripFor30Seconds(int count) {
+        List<Call> slow = Stream.generate(Call::new).limit(count).toList();
+        for (int left = FRAMES - 1; left > 0; left--) {
+            time.pass(Duration.ofSeconds(left <= 15 ? 2 : 0));
+            slow.forEach(Call::sendFrame);
+        }
+        return slow;
+    }
+
     private List<Call> stall(int count) {
         List<Call> calls = Stream.generate(Call::new).limit(count).toList();
         calls.forEach(call -> call.send((FRAMES - 1) * FRAME.length));
@@ -143,6 +179,12 @@ class CrowdOfUploadsTest {
 
         Call() {
             upload.whenEvicted(refusal -> ended = true);
+        }
+
+        void finish() {
+            while (!ended) {
+                sendFrame();
+            }
         }
 
         void sendFrame() {
