@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 @DisplayName("A node that asks its peers for their reports")
 class ReportRoundsTest {
-    private static final Visibility EVERYTHING = new Visibility() {
+    static final Visibility EVERYTHING = new Visibility() {
         @Override
         public boolean cluster() {
             return true;

@@ -35,9 +35,11 @@ public final class GroupDetails {
     record Measured(Round round, Result<DescribeGroupResponse> group, OptionalInt coordinator, GroupMarks marks) {}
 
     private final Rounds rounds;
+    private final GroupPages pages;
 
     GroupDetails(Rounds rounds) {
         this.rounds = rounds;
+        this.pages = new GroupPages(rounds);
     }
 
     private static int coordinators(MetadataStateMachine registry) {
@@ -52,7 +54,7 @@ public final class GroupDetails {
             Visibility sees,
             Consumer<Result<ListGroupSummariesResponse>> answer) {
         rounds.registry().orRefuse(answer, registry -> new GroupList(rounds, request, page, sees)
-                .make(coordinators(registry), answer));
+                .make(pages, coordinators(registry), answer));
     }
 
     public void lag(String name, Visibility sees, Consumer<Result<GetGroupLagResponse>> answer) {

@@ -54,12 +54,12 @@ final class GroupList {
         this.sees = sees;
     }
 
-    void make(int coordinators, Consumer<Result<ListGroupSummariesResponse>> answer) {
+    void make(GroupPages pages, int coordinators, Consumer<Result<ListGroupSummariesResponse>> answer) {
         ReportRequest.Builder question = ReportRequest.newBuilder()
                 .setGroupPrefix(request.getPrefix())
                 .setGroupTopic(request.getTopic())
                 .setStuckGroups(request.getStuck());
-        rounds.askAll(question, round -> {
+        pages.askAll(question.build(), round -> {
             Map<String, GroupReport> all = new LinkedHashMap<>();
             Set<Integer> coordinated = new TreeSet<>();
             Set<String> topics = new TreeSet<>();

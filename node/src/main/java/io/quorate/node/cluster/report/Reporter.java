@@ -24,6 +24,7 @@ import io.quorate.v1.ListGenerationsRequest;
 import io.quorate.v1.NodeSetting;
 import io.quorate.v1.Topic;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -61,6 +62,9 @@ public final class Reporter {
 
     /** The partitions and members in the descriptions for one page of groups. */
     private static final int DESCRIBED = 4_000;
+
+    /** One row more and the rest of a report still fit into an answer to a peer. */
+    private static final int GROUP_PAGE_BYTES = 2 << 20;
 
     private final GuardedLoop loop;
     private final Supplier<NodeApi> api;
@@ -289,13 +293,22 @@ public final class Reporter {
                     .flatMap(groups -> groups.list().stream())
                     .filter(group -> group.name().startsWith(request.getGroupPrefix()))
                     .filter(group -> group.members() > 0 || !request.getStuckGroups() || isStuck.test(group.name()))
+                    .filter(group -> group.name().compareTo(request.getGroupsAfter()) > 0)
+                    .sorted(Comparator.comparing(GroupDescription.Summary::name))
                     .toList();
-            Slices.each(
-                    loop,
-                    found,
-                    group -> GroupCodec.row(group, Optional.ofNullable(gauges.get(group.name())), request)
-                            .ifPresent(report::addGroups),
-                    next);
+            long[] room = {request.hasGroupsAfter() ? GROUP_PAGE_BYTES : Long.MAX_VALUE};
+            Consumer<GroupDescription.Summary> add = group -> {
+                if (room[0] <= 0) {
+                    report.setMoreGroups(true);
+                    return;
+                }
+                GroupCodec.row(group, Optional.ofNullable(gauges.get(group.name())), request)
+                        .ifPresent(row -> {
+                            room[0] -= row.getSerializedSize();
+                            report.addGroups(row);
+                        });
+            };
+            Slices.each(loop, found.iterator(), group -> room[0] > 0 ? 1 : 0, add, next);
         }
 
         /** @param room the partitions and members that the report still takes; the last group may exceed it */

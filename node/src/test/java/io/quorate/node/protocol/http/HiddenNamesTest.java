@@ -56,9 +56,13 @@ class HiddenNamesTest {
     }
 
     private static String page(Visitor visitor, String query) throws Exception {
-        JsonObject page = json(visitor.get("/v1/topics?" + query).body());
-        return page.getAsJsonArray("topics").asList().stream()
-                        .map(topic -> topic.getAsJsonObject().get("name").getAsString())
+        return page(visitor, "topics", query);
+    }
+
+    private static String page(Visitor visitor, String list, String query) throws Exception {
+        JsonObject page = json(visitor.get("/v1/" + list + "?" + query).body());
+        return page.getAsJsonArray(list).asList().stream()
+                        .map(row -> row.getAsJsonObject().get("name").getAsString())
                         .toList()
                 + " " + page.get("more");
     }
@@ -80,6 +84,26 @@ class HiddenNamesTest {
 
         for (String topic : topics) {
             assertEquals(200, node.admin.status("DELETE", "/v1/topics/" + topic));
+        }
+    }
+
+    @Test
+    @DisplayName("neither fill a page of groups nor announce another")
+    void pagesOfGroups() throws Exception {
+        List<String> groups = List.of("g1", "g2-hidden", "g3", "g4", "g5-hidden");
+        for (String group : groups) {
+            node.admin.post("/v1/groups/" + group + "/offsets", "{'offsets': [{'topic': 'orders'}]}");
+        }
+        Visitor gil = node.user("gil", "allow read group g1", "allow read group g3", "allow read group g4");
+
+        assertEquals("[g1, g3] true", page(gil, "groups", "maxGroups=2"));
+        assertEquals("[g4] false", page(gil, "groups", "maxGroups=1&after=g3"));
+        assertEquals("[g1, g3, g4] false", page(gil, "groups", "maxGroups=4294967295"));
+        assertEquals("[g3, g4] null", page(gil, "groups", "after=g2"));
+        assertEquals("[g4] true", page(node.admin, "groups", "maxGroups=1&after=g3"));
+
+        for (String group : groups) {
+            assertEquals(200, node.admin.status("DELETE", "/v1/groups/" + group));
         }
     }
 

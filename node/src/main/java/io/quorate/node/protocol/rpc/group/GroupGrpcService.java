@@ -168,7 +168,7 @@ public final class GroupGrpcService extends GroupServiceGrpc.GroupServiceImplBas
 
     @Override
     public void listGroups(ListGroupsRequest request, StreamObserver<ListGroupsResponse> client) {
-        serve(client, GroupResponses::list, GroupApi::list);
+        serve(client, groups -> GroupResponses.list(groups, request), GroupApi::list);
     }
 
     @Override

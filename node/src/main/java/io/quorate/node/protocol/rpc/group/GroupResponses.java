@@ -12,6 +12,7 @@ import io.quorate.v1.FindCoordinatorResponse;
 import io.quorate.v1.GetOffsetsResponse;
 import io.quorate.v1.Handover;
 import io.quorate.v1.JoinResponse;
+import io.quorate.v1.ListGroupsRequest;
 import io.quorate.v1.ListGroupsResponse;
 import io.quorate.v1.ResetResponse;
 import java.util.List;
@@ -73,9 +74,17 @@ final class GroupResponses {
                 .build();
     }
 
-    static ListGroupsResponse list(List<GroupDescription.Summary> groups) {
-        return ListGroupsResponse.newBuilder()
-                .addAllGroups(groups.stream().map(GroupCodec::summary).toList())
-                .build();
+    static ListGroupsResponse list(List<GroupDescription.Summary> groups, ListGroupsRequest request) {
+        List<GroupDescription.Summary> rest = groups.stream()
+                .filter(group -> group.name().compareTo(request.getAfter()) > 0)
+                .toList();
+        ListGroupsResponse.Builder page = ListGroupsResponse.newBuilder();
+        long limit = rest.size();
+        if (request.getMaxGroups() != 0) {
+            limit = Integer.toUnsignedLong(request.getMaxGroups());
+            page.setMore(rest.size() > limit);
+        }
+        rest.stream().limit(limit).map(GroupCodec::summary).forEach(page::addGroups);
+        return page.build();
     }
 }
