@@ -203,8 +203,7 @@ final class Arrival extends ChannelDuplexHandler {
         failed(new RefusedHandshake(connection.remoteAddress(), why, Optional.empty()));
     }
 
-    /** Kafka's connections share the limits of the client port, but came to another address. */
     private void failed(RefusedHandshake handshake) {
-        port.failed(kafka.isEmpty() ? port.name() : "Kafka", handshake);
+        port.failed(port.nameFor(connection), handshake);
     }
 }

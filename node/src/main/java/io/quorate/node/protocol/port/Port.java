@@ -7,6 +7,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.util.AttributeKey;
 import io.quorate.node.api.KafkaListener;
 import io.quorate.node.cluster.security.AuditEvent;
 import io.quorate.node.config.TlsMode;
@@ -34,6 +35,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Port {
     private static final Logger LOG = LoggerFactory.getLogger(Port.class);
+    /** Marks Kafka's connections, which share the limits of the client port, but came to another address. */
+    private static final AttributeKey<Boolean> KAFKA = AttributeKey.valueOf(Port.class, "kafka");
+
     private static final int MAX_HANDSHAKES = 1024;
 
     /** A peer has three connections, and the largest cluster has 100 nodes. */
@@ -143,6 +147,7 @@ public final class Port {
             KafkaListener listener,
             Consumer<Optional<SSLSession>> onAdmitted,
             Runnable refusePlainText) {
+        connection.attr(KAFKA).set(true);
         arrive(
                 connection,
                 new Arrival(
@@ -238,8 +243,8 @@ public final class Port {
         }
     }
 
-    String name() {
-        return forPeers ? "peer" : "client";
+    String nameFor(Channel connection) {
+        return forPeers ? "peer" : connection.hasAttr(KAFKA) ? "Kafka" : "client";
     }
 
     private void refuseOpen(Channel connection) {
@@ -250,7 +255,10 @@ public final class Port {
         synchronized (this) {
             refusedConnections++;
         }
-        warn(name(), connection.remoteAddress(), "its address has the most of the " + limit + " that the port allows");
+        warn(
+                nameFor(connection),
+                connection.remoteAddress(),
+                "its address has the most of the " + limit + " that the port allows");
         // From here the socket closes at once. The protocol might wait for its open requests.
         ChannelHandlerContext first = connection.pipeline().firstContext();
         // The connection's own loop may just have closed it.
