@@ -79,6 +79,26 @@ class OverloadTest {
     }
 
     @Test
+    @DisplayName("commits in every second after its followers have become distant, and is busy again within seconds")
+    void followersBecomeDistant() {
+        roundTripMillis = 2;
+        Client heavy = new Client();
+        heavy.flood();
+        loop.pass(Duration.ofSeconds(10));
+
+        roundTripMillis = 100;
+        for (int second = 0; second < 7; second++) {
+            heavy.committed = 0;
+            loop.pass(Duration.ofSeconds(1));
+            assertTrue(heavy.committed > 250, heavy.committed + " batches in second " + second);
+        }
+
+        heavy.committed = 0;
+        loop.pass(Duration.ofSeconds(10));
+        assertTrue(heavy.committed > 0.7 * 10_000, heavy.committed + " batches");
+    }
+
+    @Test
     @DisplayName("holds up a client for less than a second when several of its partitions have lost their majority")
     void stuckPartitions() {
         Client client = new Client();
