@@ -68,6 +68,11 @@ class RotBeforeYoungTest {
     }
 
     static void restartSettled(VirtualNode node) {
+        killAndSettle(node);
+        node.start();
+    }
+
+    static void killAndSettle(VirtualNode node) {
         LogStoreConfig config = VirtualCluster.LOG_STORE;
         StoreIdentity identity =
                 new StoreIdentity(node.api().view().clusterId(), node.id().value(), 1);
@@ -76,7 +81,6 @@ class RotBeforeYoungTest {
                 LogStore store = journal.openLog(node.disk(), identity, config, Runnable::run)) {
             store.settle();
         }
-        node.start();
     }
 
     private List<StoredBatch> read(VirtualNode node) {

@@ -7,6 +7,7 @@ import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.LeaderLocator;
+import io.quorate.node.replication.group.LogGap;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
@@ -131,11 +132,10 @@ public final class ClusterLeaderLocator implements LeaderLocator {
     }
 
     @Override
-    public Predicate<Optional<Membership>> outdatedMembersOf(GroupName group) {
+    public Predicate<LogGap> bringsBackVotersOf(GroupName group) {
         Optional<TopicState.PartitionState> placed = partitions.apply(group.groupId());
-        return members -> placed.filter(
-                        partition -> partition.isBeyond(members.orElseGet(() -> new Membership(partition.founders()))))
-                .isPresent();
+        return gap ->
+                placed.filter(partition -> partition.bringsBackVoters(gap)).isPresent();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
+import io.quorate.node.replication.group.LogGap;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.raft.Membership;
@@ -98,11 +99,45 @@ public record TopicState(
                             && holders.equals(target.stream().sorted().toList());
         }
 
+        /** Whether voters that the group has replaced may elect a leader again, if the gap is given up. */
+        public boolean bringsBackVoters(LogGap gap) {
+            Membership kept = gap.lastKept().orElseGet(() -> new Membership(founders));
+            if (kept.version() > placement) {
+                return false;
+            }
+            return (gap.place() != LogGap.Place.BEFORE_LAST_KEPT && isBeyond(kept))
+                    || (!isSettled() && mayHideMove(gap, kept));
+        }
+
         /** Whether the group must have gone beyond this membership: a voter has lost its log, or a finished move is missing. */
-        public boolean isBeyond(Membership members) {
-            return members.version() <= placement
-                    && (!members.electorates().stream().allMatch(holders::containsAll)
-                            || (isSettled() && !members.voters().containsAll(target)));
+        private boolean isBeyond(Membership members) {
+            return !members.electorates().stream().allMatch(holders::containsAll)
+                    || (isSettled() && !members.voters().containsAll(target));
+        }
+
+        /** The registry does not know how far a move has come, so the other logs must tell. */
+        private boolean mayHideMove(LogGap gap, Membership kept) {
+            List<NodeId> others = holders.stream()
+                    .filter(member -> runs(member) && !kept.isVoter(member))
+                    .toList();
+            boolean keepsTarget = kept.version() == placement
+                    && kept.voters().equals(target.stream().sorted().toList());
+            // A move changes no voter before all its new members have caught up.
+            boolean isWaiting = kept.version() + 1 >= placement
+                    && others.stream()
+                            .filter(target::contains)
+                            .map(MemberId::node)
+                            .anyMatch(gap.emptyNodes()::contains);
+            return switch (gap.place()) {
+                // A member that is removed never gets the last change, and would copy the marker for the joint one.
+                case BEFORE_LAST_KEPT ->
+                    others.stream()
+                            .anyMatch(member -> !kept.isMember(member) && MemberId.tenure(member) <= kept.version());
+                case AFTER_LAST_KEPT -> !keepsTarget && !isWaiting;
+                // The longest log gives up its end first. That protects its entries only if its vote counts.
+                case AT_END ->
+                    !keepsTarget && others.stream().map(MemberId::node).anyMatch(gap.nodesBeyond()::contains);
+            };
         }
 
         /** Returns the nodes whose replica is being removed. */

@@ -35,12 +35,9 @@ public interface LeaderLocator {
         return List.of();
     }
 
-    /**
-     * Returns a test of whether the registry shows a log's newest membership to be outdated. Empty stands for that of the
-     * founders. Any thread may run the test.
-     */
-    default Predicate<Optional<Membership>> outdatedMembersOf(GroupName group) {
-        return members -> false;
+    /** Returns a test of whether the loss of a gap may bring back earlier voters. Any thread may run the test. */
+    default Predicate<LogGap> bringsBackVotersOf(GroupName group) {
+        return gap -> false;
     }
 
     /** Called when a local replica learns of a new generation or leader. */

@@ -12,6 +12,7 @@ import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.LeaderLocator;
+import io.quorate.node.replication.group.LogGap;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.Membership;
 import io.quorate.raft.TermLimits;
@@ -24,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -94,19 +95,19 @@ record DamagedLog(
      *     is unknown, so it may have the damaged entries. Only that end is given up then. That log may lag, and new
      *     records then get the offsets of lost ones. So this replica makes a break, and no leader is elected without it
      * @param copies the damaged entries that peers still have, by index
-     * @param isOutdated see {@link LeaderLocator#outdatedMembersOf}
+     * @param bringsBackVoters see {@link LeaderLocator#bringsBackVotersOf}
      */
     LostRecords giveUp(
             Damage damage,
             boolean hasWholePeer,
             Map<Long, LogEntry> copies,
-            Predicate<Optional<Membership>> isOutdated,
+            BiPredicate<Optional<Membership>, LogGap.Place> bringsBackVoters,
             long nowMillis) {
         List<LostEntry> lost = List.of();
         if (damage.isOpenEnded() && hasWholePeer) {
             // Damage before young entries stays, and the peer repairs it.
             if (store.losses().lastBeforeYoung() < damage.firstIndex()) {
-                checkKeepsMembers(damage, Map.of(), isOutdated);
+                checkKeepsMembers(damage, Map.of(), bringsBackVoters);
             }
             if (InternalTopic.holdsRecords(name.topic())) {
                 store.putHardState(new HardState(Breaks.after(store.hardState().term(), nowMillis), Optional.empty()));
@@ -115,7 +116,7 @@ record DamagedLog(
             store.losses().giveUpEnd();
         } else {
             Map<Long, LogEntry> kept = notTooNew(copies);
-            checkKeepsMembers(damage, kept, isOutdated);
+            checkKeepsMembers(damage, kept, bringsBackVoters);
             lost = InternalTopic.holdsRecords(name.topic())
                     ? store.losses().giveUp(LossMarker::inPlaceOf, kept)
                     : store.losses().giveUpKnown(LossMarker::inPlaceOf, kept);
@@ -134,7 +135,9 @@ record DamagedLog(
      * voters. Those may be gone, or elect a leader that lacks committed entries.
      */
     private void checkKeepsMembers(
-            Damage damage, Map<Long, LogEntry> copies, Predicate<Optional<Membership>> isOutdated) {
+            Damage damage,
+            Map<Long, LogEntry> copies,
+            BiPredicate<Optional<Membership>, LogGap.Place> bringsBackVoters) {
         Optional<Snapshot> snapshot = store.latestSnapshot();
         long covered = snapshot.map(found -> found.last().index()).orElse(0L);
         Optional<LogEntry> change = Stream.concat(
@@ -145,8 +148,10 @@ record DamagedLog(
                 .or(() -> snapshot.map(Snapshot::membership))
                 .flatMap(Membership::decode);
         long leftIndex = change.map(LogEntry::index).orElse(covered);
-        boolean isDamageLater = damage.isOpenEnded() || damage.lastIndex() > leftIndex;
-        if (isDamageLater && isOutdated.test(left) && !store.losses().isOneBatch()) {
+        LogGap.Place place = damage.isOpenEnded()
+                ? LogGap.Place.AT_END
+                : damage.lastIndex() > leftIndex ? LogGap.Place.AFTER_LAST_KEPT : LogGap.Place.BEFORE_LAST_KEPT;
+        if (bringsBackVoters.test(left, place) && !store.losses().isOneBatch()) {
             throw new IllegalArgumentException("the damage may have taken the last change of the group's members; "
                     + DirectoryAdvice.AFTER_LOST_MEMBERS);
         }

@@ -7,6 +7,7 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.replication.group.LogGap;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Membership;
@@ -15,6 +16,7 @@ import io.quorate.raft.log.NodeId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -100,10 +102,14 @@ final class LossAcceptance {
     Supplier<Result<LostRecords>> givingUp(Damage damage, Map<Long, LogEntry> copies) {
         boolean hasWholePeer = check.wholePeerMayHave(damage.firstIndex());
         long nowMillis = time.millis();
-        Predicate<Optional<Membership>> isOutdated = log.registry().outdatedMembersOf(log.name());
+        Predicate<LogGap> registry = log.registry().bringsBackVotersOf(log.name());
+        Set<NodeId> beyond = check.peersThatMayReach(damage.firstIndex());
+        Set<NodeId> empty = check.emptyPeers();
+        BiPredicate<Optional<Membership>, LogGap.Place> bringsBackVoters =
+                (kept, place) -> registry.test(new LogGap(kept, place, beyond, empty));
         return () -> {
             try {
-                return new Result.Ok<>(log.giveUp(damage, hasWholePeer, copies, isOutdated, nowMillis));
+                return new Result.Ok<>(log.giveUp(damage, hasWholePeer, copies, bringsBackVoters, nowMillis));
             } catch (IllegalArgumentException cannot) {
                 String cure = copies.isEmpty()
                         ? ""

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /** Decides from the peers' latest replies whether a replica may give up its damaged entries. Event loop only. */
 final class LossCheck {
@@ -70,6 +71,21 @@ final class LossCheck {
     /** Whether a replica with an intact log may have this entry. An older release does not tell where its log ends. */
     boolean wholePeerMayHave(long index) {
         return ends.values().stream().anyMatch(end -> end.isOfWholeLog() && (end.last() == 0 || end.last() > index));
+    }
+
+    /** The peers that keep this entry or a later one, or do not tell where their logs end. */
+    Set<NodeId> peersThatMayReach(long index) {
+        return peersWith(end -> end.kept() == 0 || end.kept() > index);
+    }
+
+    Set<NodeId> emptyPeers() {
+        return peersWith(end -> end.isOfWholeLog() && end.last() == 1);
+    }
+
+    private Set<NodeId> peersWith(Predicate<End> wanted) {
+        Map<NodeId, End> found = new TreeMap<>(ends);
+        found.values().removeIf(wanted.negate());
+        return found.keySet();
     }
 
     /** The damaged peer whose damage starts latest, if it still has this entry. */
