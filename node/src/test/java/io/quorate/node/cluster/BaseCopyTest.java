@@ -10,12 +10,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.CompactionStatus.Obstacle;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.message.AppendRequest;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
@@ -351,5 +353,71 @@ class BaseCopyTest {
             topic.assertEqualTables();
         }
         assertTrue(operation > 30, "only " + operation + " operations");
+    }
+
+    private ClusterView.ReplicaRole roleOf(VirtualNode node) {
+        return node.sources()
+                .replicas()
+                .reports()
+                .view(topic.groupId)
+                .orElseThrow()
+                .role();
+    }
+
+    private void sealOnlyFullSegments() {
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.SEGMENT_MS, 3_600_000L), 0)
+                .value();
+    }
+
+    @Test
+    @DisplayName("keeps a replica that has only its snapshot from campaigning, until that has its last entry")
+    void noCampaignWithSnapshotAlone() {
+        sealOnlyFullSegments();
+        VirtualNode leader = topic.leader();
+        VirtualNode away = topic.follower();
+        away.kill();
+        topic.overwrite(100, 6);
+        topic.await("the trim", () -> topic.segments(leader) == 1);
+        Manifest manifest = topic.base(leader).manifest();
+        long snapshotIndex = manifest.floorEntry().index();
+        cluster.network()
+                .dropTo((to, message) -> to.equals(away.id())
+                        && message instanceof PeerMessage.ForGroup raft
+                        && raft.groupId() == topic.groupId
+                        && raft.message() instanceof AppendRequest
+                        && topic.base(away).floor() > 0);
+        away.start();
+        topic.await("the snapshot", () -> topic.base(away).floor() > 0 && lastIndex(away) >= snapshotIndex);
+        assertTrue(lastIndex(away) < manifest.lastEntry().index());
+
+        cluster.network().splitRaft(List.of(away));
+
+        for (int millis = 0; millis < 10_000; millis += 50) {
+            cluster.run(50);
+            assertEquals(ClusterView.ReplicaRole.FOLLOWER, roleOf(away));
+        }
+    }
+
+    @Test
+    @DisplayName("is taken ahead of its log by a replica that was quarantined while it led")
+    void quarantinedLeader() {
+        VirtualNode leader = topic.leader();
+        cluster.network().drop((from, message) -> from.equals(leader.id()) && message instanceof PeerMessage.Repair);
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.COMPACTION, "off"), 0)
+                .value();
+        topic.overwrite(100, 6);
+        assertTrue(leader.disk().rot(topic.logDirectory().resolve("00000000000000000001.log"), 100_000, 1, 0xFF));
+        cluster.read(leader, TABLE, VirtualCluster.from(0));
+        assertEquals(ClusterView.ReplicaRole.QUARANTINED, roleOf(leader));
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.COMPACTION, "on"), 0)
+                .value();
+        topic.overwrite(10, 1);
+        topic.await("the others to trim", () -> topic.replicas().stream()
+                .allMatch(node -> node == leader || (topic.base(node).floor() == 610 && topic.segments(node) == 1)));
+
+        cluster.network().drop((from, message) -> false);
+
+        topic.awaitCompacted();
+        topic.assertEqualTables();
     }
 }

@@ -16,6 +16,7 @@ import io.quorate.node.replication.base.FileCopy;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
@@ -360,6 +361,11 @@ public final class BaseKeeper {
         Consumer<Payload> answer = piece ->
                 context.transport().send(peer, new PeerMessage.BasePiece(request.groupId(), request.round(), piece));
         Manifest manifest = replica.base().manifest();
+        if (request.file().isEmpty() && Gate.isElectedWithoutEnd(replica)) {
+            answer.accept(Payload.EMPTY);
+            endAtFloor(manifest);
+            return;
+        }
         if (request.file().isEmpty()) {
             answer.accept(
                     manifest.floor() == 0 || replica.contradicts(manifest.lastEntry())
@@ -390,6 +396,19 @@ public final class BaseKeeper {
                                     replica.onBaseDamaged(damage);
                                 }
                             });
+        }
+    }
+
+    /**
+     * Names a last entry that this leader has. Its first step would do so, but follows its first commit. That may need a
+     * follower, which would copy the base, find it contradicted by the next entry, and begin anew without end.
+     */
+    private void endAtFloor(Manifest manifest) {
+        if (local.isFree()) {
+            // The steps of a leadership count from 1.
+            StepName name = new StepName(replica.core().term(), 0, node.prng.nextLong());
+            local.claim();
+            local.install(manifest.successor(name, manifest.floorEntry()), local::release, fault -> local.release());
         }
     }
 

@@ -9,6 +9,7 @@ import io.quorate.raft.RaftEvent;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.TermStarts;
 import io.quorate.raft.message.AppendRequest;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -100,6 +101,23 @@ final class Gate {
                 && packed.index() <= replica.appliedIndex()
                 && replica.core().terms().knows(packed.index())
                 && !replica.contradicts(packed);
+    }
+
+    /** Like {@link #leadsWithoutEnd}, for a leader that has not applied the entry which shows it. */
+    static boolean isElectedWithoutEnd(Replica replica) {
+        Manifest manifest = replica.base().manifest();
+        EntryId last = manifest.lastEntry();
+        return replica.isRunning()
+                && replica.core().role() == RaftCore.Role.LEADER
+                && !replica.isReadyLeader()
+                && last.index() > replica.appliedIndex()
+                && last.term() < replica.core().term()
+                && !has(replica.core().terms(), last)
+                && has(replica.core().terms(), manifest.floorEntry());
+    }
+
+    private static boolean has(TermStarts terms, EntryId entry) {
+        return terms.knows(entry.index()) && terms.termAt(entry.index()) == entry.term();
     }
 
     private void contradict(long term, NodeId sender, EntryId own, String reason) {
