@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
             "Each node must have a report or be named in --gone. A file may have 256 MiB, so in a large cluster give each"
                     + " report its own.",
             "A log that may lack records from an offset has all acknowledged ones before it. It keeps its later records"
-                    + " too, though some of them may never have been acknowledged. In the choice of the best log, a damaged one counts only up to its damage.",
+                    + " too, though some of them may never have been acknowledged. Beside an intact log, a damaged one counts only up to its damage.",
             "There is no plan unless a survivor has an intact registry. Restore a backup then, or save the records with"
                     + " quorate log dump."
         })

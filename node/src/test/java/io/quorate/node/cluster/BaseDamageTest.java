@@ -43,6 +43,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The base of a compacted partition")
 class BaseDamageTest {
@@ -527,5 +529,49 @@ class BaseDamageTest {
         operator.recover(operator.planFrom(2), 2);
 
         assertAllHave(rows);
+    }
+
+    @ParameterizedTest(name = "node {0} lags")
+    @ValueSource(ints = {1, 3})
+    @DisplayName("that is damaged on all survivors comes from the one with the longest log")
+    void recoveredFromLongest(int lagging) {
+        compact(3);
+        Path file = packFile();
+        cluster.node(lagging).kill();
+        table.put("late", "value");
+        rows = table.rows(table.leader());
+        operator.stopAll();
+        rot(cluster.all(), file, EARLY);
+
+        operator.recover(operator.planFrom(1, 2, 3), 1, 2, 3);
+
+        assertEquals(rowsWithout(20, 40), table.rows(table.leader()));
+    }
+
+    @Test
+    @DisplayName("whose last entry a restore has lost is copied by the follower without which its leader cannot commit")
+    void restoredBesideLaggingFollower() {
+        compact(3);
+        VirtualNode ahead = table.leader();
+        VirtualNode behind = table.follower();
+        behind.kill();
+        overwrite();
+        Manifest manifest = table.base(ahead).manifest();
+        operator.stopAll();
+        for (VirtualNode node : List.of(ahead, behind)) {
+            node.restore(node.snapshot());
+            node.adopt();
+        }
+        // As if the replica had got a base and its snapshot after the restore, and had stopped before the next entries.
+        EntryId lost =
+                new EntryId(manifest.lastEntry().term(), manifest.lastEntry().index() + 5);
+        new BaseFiles(ahead.disk(), CompactedTopic.DATA).hold(table.groupId, manifest.successor(manifest.name(), lost));
+
+        ahead.start();
+        behind.start();
+        cluster.run(10_000);
+
+        assertAllHave(rows);
+        table.put("k1", "after");
     }
 }

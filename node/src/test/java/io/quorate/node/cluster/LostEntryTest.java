@@ -175,6 +175,34 @@ class LostEntryTest {
         assertServes(before);
     }
 
+    /** The short log has 6 records, and the long one 9. */
+    @ParameterizedTest(name = "the short one loses offset {0}, the long one {1} to {2}")
+    @CsvSource({"4,1,1,8", "1,4,4,8", "4,1,3,6", "4,1,6,5", "1,2,7,5"})
+    @DisplayName("is recovered from the damaged log that has the most intact entries")
+    void differentDamage(int inShort, int firstInLong, int lastInLong, int kept) {
+        cluster.awaitRegistered();
+        cluster.create("orders", 1, 3, 0).value();
+        cluster.lastingLeader(ORDERS);
+        List<VirtualNode> holders = holders();
+        IntStream.range(0, 6).forEach(record -> append("on all"));
+        StoredFrame.killAndList(holders.get(2), EntryType.RECORDS).get(inShort).rot(false);
+        IntStream.range(0, 3).forEach(record -> append("on two"));
+        for (VirtualNode node : holders.subList(0, 2)) {
+            StoredFrame.killAndList(node, EntryType.RECORDS)
+                    .subList(firstInLong, lastInLong + 1)
+                    .forEach(frame -> frame.rot(false));
+        }
+
+        recover();
+
+        awaitPlaced();
+        assertEquals(
+                kept,
+                read(cluster.leader(ORDERS), false).stream()
+                        .filter(batch -> !LossMarker.isOne(batch))
+                        .count());
+    }
+
     private Place allChanges() {
         List<Place> places = places();
         return places.get(places.size() - 1);

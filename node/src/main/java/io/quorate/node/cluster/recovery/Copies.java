@@ -20,9 +20,17 @@ final class Copies {
     static final Comparator<Copy> NEWER = Comparator.comparingLong((Copy copy) -> lastTermOf(copy.log()))
             .thenComparingLong(copy -> copy.log().getLastIndex())
             .thenComparingLong(copy -> copy.log().getEndTerm())
-            .thenComparingLong(copy -> copy.log().getEndIndex())
             .thenComparing(Copy::isIntact)
+            .thenComparingLong(copy -> copy.log().getEndIndex())
             .thenComparing(copy -> copy.log().getSetAsideNumber() == 0);
+
+    /** Raft's order of damaged logs, as if their damaged entries were left out. */
+    private static final Comparator<Copy> KEEPS_MORE = Comparator.comparingLong(
+                    (Copy copy) -> Math.max(lastTermOf(copy.log()), copy.log().getEndTerm()))
+            .thenComparingLong(copy -> copy.log().getEndTerm() == 0
+                    ? copy.log().getLastIndex()
+                    : copy.log().getEndIndex())
+            .thenComparing(NEWER);
 
     /** @param trusted whether the directory has all that its node has acknowledged */
     record Copy(NodeId node, SurveyedLog log, boolean trusted) {
@@ -86,13 +94,19 @@ final class Copies {
                         .allMatch(member -> all.stream().anyMatch(copy -> copy.isOf(member)));
     }
 
-    /** The log to go on from. A damaged one competes with its entries before the damage. Empty if all logs are. */
+    /**
+     * The log to go on from; empty if all logs are. A damaged one competes against intact ones with its entries before
+     * the damage, and against damaged ones with all that it keeps.
+     */
     Optional<Copy> best() {
-        return isComplete()
-                ? newestIntact()
-                : all.stream()
-                        .filter(copy -> copy.log().getLastIndex() > 0 || !copy.isIntact())
-                        .max(NEWER);
+        if (isComplete()) {
+            return newestIntact();
+        }
+        return all.stream()
+                .filter(copy -> copy.log().getLastIndex() > 0 || !copy.isIntact())
+                .max(NEWER)
+                .filter(Copy::isIntact)
+                .or(() -> all.stream().filter(copy -> !copy.isIntact()).max(KEEPS_MORE));
     }
 
     /**

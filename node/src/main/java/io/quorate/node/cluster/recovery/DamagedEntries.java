@@ -8,6 +8,8 @@ import io.quorate.logstore.Scrub;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -30,16 +32,18 @@ final class DamagedEntries {
     /**
      * Replaces all damaged entries as {@code topic accept-loss} does, and keeps the intact ones. It can be repeated.
      *
+     * @return the entries that were replaced
      * @throws CorruptLogException if the damage cannot be replaced
      */
-    static void giveUp(LogStore store) {
+    static List<LostEntry> giveUp(LogStore store) {
+        List<LostEntry> lost = new ArrayList<>();
         for (Optional<Damage> found = find(store); found.isPresent(); ) {
             Damage damage = found.get();
             try {
                 if (hasRecords(store)) {
-                    store.losses().giveUp(DamagedEntries::substitute, Map.of());
+                    lost.addAll(store.losses().giveUp(DamagedEntries::substitute, Map.of()));
                 } else {
-                    store.losses().giveUpKnown(DamagedEntries::substitute, Map.of());
+                    lost.addAll(store.losses().giveUpKnown(DamagedEntries::substitute, Map.of()));
                 }
             } catch (IllegalArgumentException cannot) {
                 throw damage.asException();
@@ -49,6 +53,7 @@ final class DamagedEntries {
                 throw damage.asException();
             }
         }
+        return lost;
     }
 
     /** A coordinator's log takes no empty records. Without a sign of records, none is invented. */

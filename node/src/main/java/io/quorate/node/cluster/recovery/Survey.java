@@ -12,6 +12,7 @@ import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.Damage;
 import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
+import io.quorate.logstore.LostEntry;
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.Stamp;
@@ -204,14 +205,18 @@ final class Survey {
         Optional<PlannedGroup> unserved = Optional.ofNullable(restarted.get(groupId))
                 .filter(planned -> store.recovered().terms().last().term() <= life.getRestartedIn());
         unserved.ifPresent(planned -> reportAsBefore(planned, log));
+        boolean hasWholeBase = base.damagedOffset().isEmpty();
+        if (unserved.isEmpty() && !hasWholeBase) {
+            // Another log may have the records of a damaged pack. So this end has no term, and only breaks a tie.
+            log.setEndIndex(damage.map(found -> Math.max(found.firstIndex() - 1, lastBehind(store, found)))
+                    .orElse(store.recovered().terms().lastIndex()));
+        }
         if (damage.isPresent()) {
-            boolean hasWholeBase = base.damagedOffset().isEmpty();
             long end = lastBehind(store, damage.get());
             // Only in memory. A plan must not choose a log on which its execution would fail.
-            DamagedEntries.giveUp(store);
-            // Another log may have the records of a damaged pack.
+            List<LostEntry> lost = DamagedEntries.giveUp(store);
             if (unserved.isEmpty() && hasWholeBase) {
-                reportEnd(store.recovered().terms(), end, log);
+                reportEnd(store.recovered().terms(), end, lost, log);
             }
             if (!base.catchUp(store, true)) {
                 return unusable(base.unreached());
@@ -244,10 +249,12 @@ final class Survey {
                 young >= damage.firstIndex() ? young : 0);
     }
 
-    private static void reportEnd(TermStarts terms, long end, SurveyedLog.Builder log) {
+    private static void reportEnd(TermStarts terms, long end, List<LostEntry> lost, SurveyedLog.Builder log) {
         long index = Math.min(end, terms.lastIndex());
         if (terms.knows(index)) {
-            log.setEndIndex(index).setEndTerm(terms.termAt(index));
+            long damaged =
+                    lost.stream().filter(entry -> entry.id().index() <= index).count();
+            log.setEndIndex(index - damaged).setEndTerm(terms.termAt(index));
         }
     }
 
