@@ -35,7 +35,9 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.message.AppendRequest;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
@@ -1030,5 +1032,64 @@ class RepairTest {
                 () -> !node.api().view().localGroups().isEmpty());
         assertEquals(ReplicaRole.QUARANTINED, view(node, 1).role());
         awaitRepaired(node, 1);
+    }
+
+    @Test
+    @DisplayName(
+            "a replica keeps a log that it has taken over and repaired, if it restarts before that names its tenure")
+    void restartAfterTakeOver() {
+        cluster.lastingLeader(orders);
+        fill();
+        cluster.alter("orders", TopicSettings.Change.NONE, 0, 1).value();
+        cluster.run(3_000);
+        cluster.network()
+                .dropTo((to, message) -> message instanceof PeerMessage.ForGroup raft
+                        && raft.groupId() == 1
+                        && raft.message() instanceof AppendRequest append
+                        && append.previous().index() <= BATCHES
+                        && append.entries().stream().anyMatch(entry -> entry.index() > BATCHES));
+        cluster.alter("orders", TopicSettings.Change.NONE, 0, 3).value();
+        cluster.run(3_000);
+        VirtualNode node = killAndDamageFollower();
+        node.disk().lose(Path.of("/data/stays/1"));
+        node.start();
+        awaitRepaired(node, 1);
+        cluster.run(1_000);
+        assertTrue(events(node).contains(EventKind.REPLICA_REPAIRED));
+
+        node.kill();
+        cluster.network().dropTo((to, message) -> false);
+        node.start();
+        cluster.run(5_000);
+
+        assertTrue(node.api().isReady());
+        assertEquals(readLocally(cluster.leader(orders)), readLocally(node));
+        assertFalse(events(node).contains(EventKind.LOG_SET_ASIDE));
+    }
+
+    @Test
+    @DisplayName("a replica whose log cannot replace the damaged file of its tenure fails alone, and can be replaced")
+    void damagedTenure() {
+        for (int replicas : List.of(1, 3)) {
+            cluster.alter("orders", TopicSettings.Change.NONE, 0, replicas).value();
+            cluster.run(3_000);
+        }
+        cluster.lastingLeader(orders);
+        cluster.append(orders, plain("before"));
+        VirtualNode node = cluster.follower(orders);
+        StoredFrame.killAndList(node, EntryType.NO_OP).get(0).rot(true);
+        node.disk().corrupt(Path.of("/data/stays/1"), 7, 1);
+
+        node.start();
+        cluster.run(3_000);
+
+        assertEquals(ReplicaRole.FAILED, view(node, 1).role());
+        assertEquals(1, cluster.append(orders, plain("meanwhile")).baseOffset);
+        for (int replicas : List.of(1, 3)) {
+            cluster.alter("orders", TopicSettings.Change.NONE, 0, replicas).value();
+            cluster.run(3_000);
+        }
+        awaitRepaired(node, 1);
+        assertEquals(readLocally(cluster.leader(orders)), readLocally(node));
     }
 }

@@ -310,6 +310,7 @@ public final class LocalReplicas {
         }
         Wanted wanted = slot.wanted;
         slot.state = new HostingState.Open(partition);
+        confirmTenure(slot);
         RaftCore core = partition.replica().core();
         partition.replica().run(() -> FirstCampaign.schedule(context, wanted, core, slots.size()));
         LOG.debug("{}: opened on {}, last index {}", wanted.name(), context.self(), core.lastIndex());
@@ -424,10 +425,13 @@ public final class LocalReplicas {
     private void endTenure(ReplicaSlot slot) {
         long groupId = slot.wanted.name().groupId();
         int asOf = slot.leftAsOf;
+        boolean isLatest = isRegistryCurrent && slot.next.isEmpty();
         context.loop()
                 .offload(
                         queues.of(groupId),
-                        () -> directories.tenures().end(groupId, asOf),
+                        () -> isLatest
+                                ? directories.tenures().endLatest(groupId, asOf)
+                                : directories.tenures().end(groupId, asOf),
                         gone -> onTenureEnded(slot, asOf, gone),
                         fault -> onTenureNotEnded(slot, fault));
     }
@@ -582,6 +586,30 @@ public final class LocalReplicas {
     /** The registry has replayed all changes that this node had applied before its start. */
     public void onRegistryCurrent() {
         isRegistryCurrent = true;
+        slots.values().forEach(this::confirmTenure);
+    }
+
+    private void confirmTenure(ReplicaSlot slot) {
+        long groupId = slot.wanted.name().groupId();
+        int tenure = MemberId.tenure(slot.wanted.member());
+        if (isRegistryCurrent
+                && !stopped
+                && !slot.hasEnded()
+                && directories.tenures().isUnconfirmed(groupId, tenure)) {
+            context.loop()
+                    .offload(
+                            queues.of(groupId),
+                            () -> {
+                                directories.tenures().confirm(groupId, tenure);
+                                return tenure;
+                            },
+                            recorded -> {},
+                            fault -> LOG.warn(
+                                    "{} on {}: cannot record its tenure, will try again: {}",
+                                    slot.wanted.name(),
+                                    context.self(),
+                                    fault.getMessage()));
+        }
     }
 
     /** After a restore, the registry can be from an older copy than this disk. A group must not count on this replica. */
@@ -608,6 +636,7 @@ public final class LocalReplicas {
             // After a restore, a group can be from before a move that the registry takes for finished.
             drive(slot, (groupId, placement) -> {});
             failIfOver(slot);
+            confirmTenure(slot);
             if (slot.countDownToRetry()) {
                 open(slot);
             }

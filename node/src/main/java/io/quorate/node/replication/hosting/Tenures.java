@@ -15,8 +15,10 @@ import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import org.slf4j.Logger;
@@ -28,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>A log is never removed because its {@link TenureFile} is missing. That usually means tenure 0, but the file may
  * also be lost. So the log itself is asked ({@link LoggedTenure}). If it is too damaged to tell, the present
  * member takes it over with its term and vote, and repairs it: an empty log in its place might be that of a member which
- * has voted. The file is written once the log names the tenure.
+ * has voted. The file is written once the log names the tenure, or a current registry does.
  *
  * <p>Blocks; one call at a time for each group. After a failure, a call can be repeated.
  */
@@ -41,6 +43,9 @@ final class Tenures {
 
     /** The groups without a file whose log has shown that it is of tenure 0. */
     private final Set<Long> inFirstTenure = Collections.synchronizedSet(new TreeSet<>());
+
+    /** By group id: the tenures that have taken a log over, and have no file yet. */
+    private final Map<Long, Integer> takenOver = Collections.synchronizedMap(new TreeMap<>());
 
     private volatile BiConsumer<Long, String> onSetAside = (groupId, why) -> {};
 
@@ -69,7 +74,9 @@ final class Tenures {
         }
         Optional<Tenure> found = recorded.or(() -> askLog(groupId));
         if (found.isEmpty()) {
-            return Optional.of(directories.openPartition(name));
+            GroupLog log = directories.openPartition(name);
+            takenOver.put(groupId, tenure);
+            return Optional.of(log);
         }
         Tenure known = found.get();
         if (known.number() > tenure || known.number() == tenure && known.isOver()) {
@@ -84,6 +91,21 @@ final class Tenures {
             record(groupId, new Tenure(tenure, false));
         }
         return Optional.of(directories.openPartition(name));
+    }
+
+    /** Whether this tenure has taken the log over, and waits for {@link #confirm}. Does not block. */
+    boolean isUnconfirmed(long groupId, int tenure) {
+        return takenOver.getOrDefault(groupId, -1) == tenure;
+    }
+
+    /**
+     * Records a tenure that has taken the log over. Otherwise the next start would set the repaired log aside, with the
+     * entries that the member has acknowledged. The registry must be current, or the log could be of a later tenure.
+     */
+    void confirm(long groupId, int tenure) {
+        if (isUnconfirmed(groupId, tenure)) {
+            record(groupId, new Tenure(tenure, false));
+        }
     }
 
     private Optional<GroupLog> openFirst(GroupName name) {
@@ -150,9 +172,26 @@ final class Tenures {
         return true;
     }
 
+    /**
+     * Like {@link #end}, as of a placement of a current registry. No later tenure can have started then, so a damaged file
+     * is not needed any more.
+     */
+    boolean endLatest(long groupId, int tenure) {
+        try {
+            recorded(groupId);
+        } catch (CorruptLogException damaged) {
+            if (directories.hasLog(groupId)) {
+                setAside(groupId, "the node has left the group, and the file with its tenure is damaged");
+            }
+            record(groupId, new Tenure(tenure, true));
+        }
+        return end(groupId, tenure);
+    }
+
     /** Removes the log and the tenure file of a deleted group. */
     void delete(long groupId) {
         inFirstTenure.remove(groupId);
+        takenOver.remove(groupId);
         directories.remove(groupId);
         directories.contradicted().forget(groupId);
         files.forget(groupId);
@@ -212,6 +251,7 @@ final class Tenures {
     private void record(long groupId, Tenure tenure) {
         files.put(groupId, tenure);
         inFirstTenure.remove(groupId);
+        takenOver.remove(groupId);
     }
 
     void setAside(long groupId, String why) {
