@@ -325,4 +325,18 @@ class ColdReadTest {
         assertEquals(0, get("a").value().found().orElseThrow().offset());
         assertEquals(Optional.empty(), get("b").value().found());
     }
+
+    @Test
+    @DisplayName("a retry of one of them gets its first offset, and holds up no append while the bucket hangs")
+    void retry() {
+        cluster.append(TABLE, KeyedTopic.batch(1, 7, 0, "a=1"));
+        awaitCold();
+        stopTiering();
+        node.bucketHangs = true;
+
+        VirtualCluster.Append retry = cluster.append(TABLE, KeyedTopic.batch(1, 7, 0, "a=1"));
+
+        assertEquals(List.of(true, 0L), List.of(retry.duplicate, retry.baseOffset));
+        assertEquals(1, topic.write("b=1").baseOffset);
+    }
 }

@@ -4,9 +4,11 @@ package io.quorate.node.cluster;
 import static io.quorate.node.cluster.VirtualCluster.batch;
 import static io.quorate.node.cluster.VirtualCluster.send;
 import static io.quorate.node.cluster.VirtualCluster.target;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,6 +20,7 @@ import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.Compression;
 import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordHeader;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -159,5 +162,72 @@ class ReusedSequenceTest {
 
         assertTrue(retry.duplicate, retry::toString);
         assertEquals(1, retry.baseOffset);
+    }
+
+    /** Appends five batches, each into another segment. The first has offset 0, and they are 30 offsets apart. */
+    private List<Payload> farApart() {
+        cluster.lastingLeader(orders);
+        List<Payload> originals = new ArrayList<>();
+        for (int producer = 1; producer <= 5; producer++) {
+            originals.add(batch(producer, 0, 0, LONG));
+            cluster.append(orders, originals.get(producer - 1));
+            IntStream.range(1, 30).forEach(filler -> cluster.append(orders, batch(0, 0, 0, "x".repeat(20_000))));
+        }
+        return originals;
+    }
+
+    private List<VirtualCluster.Append> sendEach(List<Payload> batches) {
+        return batches.stream()
+                .map(batch -> send(target(cluster.leader(orders), orders), batch))
+                .toList();
+    }
+
+    private void assertDuplicates(List<VirtualCluster.Append> retries) {
+        cluster.await("answers", () -> retries.stream().allMatch(VirtualCluster.Append::isAnswered));
+        for (int at = 0; at < retries.size(); at++) {
+            assertTrue(retries.get(at).duplicate, retries.get(at)::toString);
+            assertEquals(30L * at, retries.get(at).baseOffset);
+        }
+    }
+
+    @Test
+    @DisplayName("gets its own verdict if a trim deletes some originals amid a round of comparisons")
+    void trimAmidRound() {
+        List<Payload> originals = farApart();
+        cluster.leader(orders).slowReads(100);
+        List<VirtualCluster.Append> retries = sendEach(originals);
+        VirtualCluster.Append changed =
+                sendEach(List.of(batch(5, 0, 0, "other"))).get(0);
+        cluster.await("the first round", retries.get(0)::isAnswered);
+
+        cluster.trim(orders, 110).value();
+
+        assertFalse(retries.get(1).isAnswered());
+        assertDuplicates(retries);
+        cluster.await("an answer", changed::isAnswered);
+        assertEquals(Reason.OUT_OF_SEQUENCE, changed.refusal.reason());
+    }
+
+    @Test
+    @DisplayName("is not believed if a read meets rot amid a round of comparisons, and is compared at its next attempt")
+    void rotAmidRound() {
+        List<Payload> originals = farApart();
+        VirtualNode leader = cluster.leader(orders);
+        for (Path file : CompactedTopic.filesWith(leader, LONG)) {
+            String name = file.getFileName().toString();
+            if (name.endsWith(".log") && !name.equals("00000000000000000001.log")) {
+                leader.disk().corrupt(file, new String(leader.disk().contents(file), ISO_8859_1).indexOf(LONG), 1);
+            }
+        }
+
+        List<VirtualCluster.Append> retries = sendEach(originals);
+        cluster.await("answers", () -> retries.stream().allMatch(VirtualCluster.Append::isAnswered));
+
+        assertTrue(retries.get(0).duplicate);
+        for (VirtualCluster.Append retry : retries.subList(1, 5)) {
+            assertNotNull(retry.refusal, retry::toString);
+            assertNotEquals(Reason.OUT_OF_SEQUENCE, retry.refusal.reason());
+        }
+        assertDuplicates(sendEach(originals));
     }
 }

@@ -92,4 +92,10 @@ class SalvageTest {
         assertEquals(List.of(), keyedOffsetsOf(salvage.rebuild(5, new EntryId(1, 3))));
         assertEquals(List.of(4L), builder.offsets());
     }
+
+    @Test
+    @DisplayName("assumes without a manifest that any tombstone but the last record is gone, so that readers are told")
+    void horizon() {
+        assertEquals(4, salvage.rebuild(5, new EntryId(1, 3)).horizon());
+    }
 }
