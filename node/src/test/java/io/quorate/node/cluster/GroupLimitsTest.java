@@ -5,6 +5,7 @@ import static io.quorate.node.cluster.coordinator.state.Usage.Capacity.LARGE;
 import static io.quorate.node.cluster.coordinator.state.Usage.Capacity.SMALL;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.GroupApi;
@@ -16,17 +17,25 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.VirtualCluster.Answer;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.state.Usage.Capacity;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.GroupDiagnosis;
+import io.quorate.node.cluster.report.EventCodec;
+import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.group.GroupGauge;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.v1.ListEventsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A coordinator that fills up")
 class GroupLimitsTest {
@@ -175,6 +184,25 @@ class GroupLimitsTest {
                 cluster.events(1, EventKind.GROUP_REFUSED).stream()
                         .map(NodeEvent::detail)
                         .toList());
+    }
+
+    @ParameterizedTest(name = "{0} characters")
+    @ValueSource(ints = {2, 100, 101, 180, 240, 255})
+    @DisplayName("lets the diagnosis find the refusal of a group and its limit, however long the name is:")
+    void longName(int length) {
+        start(1, new Capacity(10, 50), 3);
+        commit("mirror", 50).value();
+        String stem = "g".repeat(length - 1);
+        commit(stem + "a", 2).refusal();
+
+        ListEventsResponse.Builder events = ListEventsResponse.newBuilder().setNowMs(cluster.currentTimeMillis());
+        cluster.events(1, EventKind.GROUP_REFUSED)
+                .forEach(event -> events.addEvents(EventCodec.toProto(event, Optional.empty())));
+        Evidence evidence = new Evidence(
+                Map.of(1, ViewCodec.toProto(cluster.node(1).api().view(), "1", "")), Map.of(1, events.build()));
+
+        assertTrue(GroupDiagnosis.ofUnknown(evidence, stem + "a").toString().contains("the limit is 50"));
+        assertFalse(GroupDiagnosis.ofUnknown(evidence, stem + "b").toString().contains("limit"));
     }
 
     @Test

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.coordinator;
 
 import io.quorate.node.api.EventKind;
+import io.quorate.node.api.GroupNames;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.cluster.coordinator.state.Command;
 import io.quorate.node.cluster.coordinator.state.Effect;
@@ -49,7 +50,7 @@ final class GroupJournal {
         } else if (command instanceof Command.Replace replace) {
             observer.onOffsetsCommitted(replace.offsets().size());
         } else if (effect.changed()) {
-            recordChange(command, "group \"" + command.group() + "\"");
+            recordChange(command, GroupNames.inEvent(command.group()));
         }
     }
 
@@ -71,7 +72,10 @@ final class GroupJournal {
             LOG.warn("refused {}; `quorate events` has further refusals of the next minute", detail);
         }
         if (refused.size() < REFUSED_GROUPS && refused.add(command.group())) {
-            observer.onGroupEvent(groupId, EventKind.GROUP_REFUSED, detail);
+            observer.onGroupEvent(
+                    groupId,
+                    EventKind.GROUP_REFUSED,
+                    detail.replace(GroupNames.quoted(command.group()), GroupNames.inEvent(command.group())));
         }
     }
 

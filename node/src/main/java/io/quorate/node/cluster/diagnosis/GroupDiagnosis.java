@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.diagnosis;
 
 import io.quorate.node.api.GroupApi;
+import io.quorate.node.api.GroupNames;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Finding.Severity;
 import io.quorate.node.text.ShellWords;
@@ -125,9 +126,13 @@ public final class GroupDiagnosis {
                 List.of()));
     }
 
+    private static Stream<String> formsOf(String name) {
+        return Stream.of(GroupNames.inEvent(name), GroupNames.quoted(name));
+    }
+
     private static Optional<Finding> refused(Evidence evidence, String name) {
-        return evidence.last(EventKind.EVENT_KIND_GROUP_REFUSED, event -> event.getDetail()
-                        .contains(": group \"" + name + "\" "))
+        return evidence.last(EventKind.EVENT_KIND_GROUP_REFUSED, event -> formsOf(name)
+                        .anyMatch(form -> event.getDetail().contains(": " + form + " ")))
                 .filter(last -> evidence.ageMillis(last) < REFUSAL_COUNTS_MILLIS)
                 .map(last -> new Finding(
                         Cause.REQUESTS_REFUSED,
@@ -164,13 +169,12 @@ public final class GroupDiagnosis {
     }
 
     private static List<String> history(Evidence evidence, String name) {
-        String named = "group \"" + name + "\"";
         // A recent refusal is a finding already.
         boolean isRefused = refused(evidence, name).isPresent();
         List<String> all = evidence
                 .events(event -> event.getTopic().equals(GroupApi.TOPIC)
                         && !(isRefused && event.getKind() == EventKind.EVENT_KIND_GROUP_REFUSED)
-                        && event.getDetail().contains(named))
+                        && formsOf(name).anyMatch(event.getDetail()::contains))
                 .stream()
                 .map(evidence::describe)
                 .toList();
