@@ -3,17 +3,23 @@ package io.quorate.cli.explain;
 
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.cluster.diagnosis.ClusterDiagnosis;
 import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.diagnosis.Explanation;
 import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
+import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.DiskSpace;
 import io.quorate.v1.EventKind;
+import io.quorate.v1.NodeState;
+import io.quorate.v1.ReplicaRole;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -444,5 +450,35 @@ class DiagnosisTest {
                 "unavailable: the only topic takes no writes: demo;"
                         + " no replica has the log, see `quorate explain`: demo/0",
                 Health.of(new World().emptyAfter(1).evidence().cluster()).sentence());
+    }
+
+    @Test
+    @DisplayName("promises no repair of a log that has no other replica, and neither does the status")
+    void onlyReplicaDamaged() {
+        DescribeClusterResponse.Builder answer =
+                DescribeClusterResponse.newBuilder().setNodeId(1);
+        answer.addNodesBuilder().setNodeId(1).setState(NodeState.NODE_STATE_UP);
+        answer.getMetadataBuilder().setLeaderId(1).setGeneration(1).setLastIndex(1);
+        answer.addTopicsBuilder()
+                .setName("demo")
+                .addPartitionsBuilder()
+                .setGroupId(1)
+                .addReplicas(1);
+        answer.addLocalGroupsBuilder()
+                .setGroupId(1)
+                .setRole(ReplicaRole.REPLICA_ROLE_QUARANTINED)
+                .setFailure("ROT");
+        Evidence evidence = new Evidence(Map.of(1, answer.build()), Map.of());
+
+        String explained =
+                text(TopicDiagnosis.of(evidence, "demo", OptionalInt.empty()).get(0));
+        String status = new ClusterDiagnosis(evidence.cluster(), Map.of("demo", 1), 1)
+                .problems()
+                .toString();
+
+        assertTrue(explained.contains("quorate topic accept-loss demo/0"), explained);
+        for (String advice : List.of("wait for", "from the others", "each other", "bring back")) {
+            assertFalse((explained + status).contains(advice), explained + status);
+        }
     }
 }

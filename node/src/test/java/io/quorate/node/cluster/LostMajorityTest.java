@@ -551,7 +551,7 @@ class LostMajorityTest {
             assertSays(
                     plan,
                     "orders/0: may lack records from offset 3; the best log is damaged, and empty entries replace the"
-                            + " damaged ones");
+                            + " damaged ones; the intact records behind them are kept");
             apply(plan, 1);
         }
     }

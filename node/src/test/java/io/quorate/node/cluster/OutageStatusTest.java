@@ -9,6 +9,8 @@ import io.quorate.v1.ClusterStatus;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("The status of a cluster in an outage")
 class OutageStatusTest {
@@ -55,7 +57,33 @@ class OutageStatusTest {
         cluster.create("clicks", 3, 1, 0).value();
 
         assertBegins(
-                "unavailable: 1 of 2 topics takes no writes: clicks (1 of 3 partitions); node 3 is down",
+                "unavailable: 1 of 2 topics refuses some writes: clicks (1 of 3 partitions); node 3 is down",
                 statusWithout(3));
+    }
+
+    @Test
+    @DisplayName("does not say that the only topic takes no writes while some of its partitions do")
+    void partOfOnlyTopic() {
+        cluster.create("orders", 3, 1, 0).value();
+
+        assertBegins("unavailable: the only topic refuses some writes: orders (1 of 3 partitions);", statusWithout(3));
+    }
+
+    @ParameterizedTest(name = "{0} replicas, {1} full disks, {2} nodes down")
+    @CsvSource({"3,1,0,0", "3,2,0,3", "3,3,0,3", "3,1,1,3", "1,1,0,1"})
+    @DisplayName("counts the partitions that full disks keep from taking appends:")
+    void fullDisks(int replicas, int full, int down, int unavailable) {
+        cluster.create("orders", 3, replicas, 0).value();
+        statusWithout();
+        cluster.all().subList(0, full).forEach(node -> node.disk()
+                .leaveFree(VirtualCluster.DISK.criticalFreeBytes() - (1 << 20)));
+        cluster.all().subList(3 - down, 3).forEach(VirtualNode::kill);
+        cluster.run(8_000);
+
+        ClusterStatus status = nodes.<ClusterStatus>ask(nodes.inspector::status).value();
+
+        assertBegins(unavailable == 0 ? "degraded" : "unavailable: the only topic", status);
+        assertEquals(unavailable, status.getUserPartitions().getUnavailable());
+        assertEquals(unavailable == 0, status.getSentence().endsWith("everything is served"));
     }
 }

@@ -90,8 +90,11 @@ public final class Affected {
                             + (topic.getValue() == all ? "" : " (" + topic.getValue() + " of " + all + " partitions)");
                 })
                 .collect(Collectors.joining(", "));
+        boolean areWhole =
+                topics.stream().allMatch(topic -> topic.getValue().equals(partitionsByTopic.get(topic.getKey())));
+        String ending = topics.size() == 1 ? "s" : "";
         return (total == 1 ? "the only topic" : topics.size() + " of " + total + " topics")
-                + (topics.size() == 1 ? " takes" : " take") + " no writes: " + names
+                + (areWhole ? " take" + ending + " no" : " refuse" + ending + " some") + " writes: " + names
                 + (topics.size() > NAMES_SHOWN ? " and " + (topics.size() - NAMES_SHOWN) + " more" : "");
     }
 

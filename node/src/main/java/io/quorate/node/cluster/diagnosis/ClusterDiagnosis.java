@@ -215,12 +215,17 @@ public final class ClusterDiagnosis {
 
     private void addGroups(List<GroupView> groups) {
         List<GroupView> quorate = where(groups, GroupView::hasQuorum);
+        List<GroupView> stopped = where(groups, group -> !group.hasQuorum());
         add(
                 Cause.NO_QUORUM,
                 "no quorum",
-                where(groups, group -> !group.hasQuorum()),
-                "bring back the missing nodes, until each partition has a majority of its replicas; "
-                        + DirectoryAdvice.AFTER_LOST_MAJORITY);
+                stopped,
+                stopped.stream()
+                                .allMatch(group -> !group.topic().isEmpty()
+                                        && group.quarantined().keySet().containsAll(group.replicas()))
+                        ? "all their replicas are damaged; `quorate explain TOPIC` says how to go on"
+                        : "bring back the missing nodes, until each partition has a majority of its replicas; "
+                                + DirectoryAdvice.AFTER_LOST_MAJORITY);
         add(
                 Cause.NO_QUORUM,
                 "no replica has the log, see `quorate explain`",
@@ -236,6 +241,11 @@ public final class ClusterDiagnosis {
                 "nothing is committed, though appends wait",
                 where(quorate, group -> group.hasLeader() && group.commitsNothing()),
                 "look at the followers' disks, and for a network that loses large packets; `quorate explain TOPIC` says which");
+        add(
+                Cause.DISK_FULL,
+                "no room for appends",
+                where(quorate, GroupView::lacksRoom),
+                "free or add space on the full disks; appends then continue within a second");
         add(
                 Cause.UNDER_REPLICATED,
                 "under-replicated",
@@ -269,7 +279,7 @@ public final class ClusterDiagnosis {
                             Cause.REPLICA_QUARANTINED,
                             "the log of " + group.name() + " on node " + node
                                     + " is damaged, its replica is quarantined: " + why,
-                            "wait for the repair; if it happens again, check the disk of node " + node)));
+                            ReplicaDiagnosis.afterDamage(group, node))));
         }
         found.stream().limit(limit).forEach(problems::add);
         if (found.size() > limit) {

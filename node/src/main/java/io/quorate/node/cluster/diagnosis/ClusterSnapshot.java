@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.diagnosis;
 
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.KafkaAddresses;
 import io.quorate.node.cluster.metadata.ListenerCodec;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.v1.Clock;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;
+import io.quorate.v1.DiskSpace;
 import io.quorate.v1.Group;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeStanding;
@@ -124,6 +126,7 @@ public record ClusterSnapshot(
      * @param moving            which replicas are on the move, as text; empty if none is
      * @param uncommittedMillis how long entries have waited at the leader while none was committed; 0 if none waits
      * @param lostLogOn         the readmitted nodes whose old disks had its majority, if no replica has an entry
+     * @param lacksRoom         whether full disks leave it no majority that stores records
      * @param unfinishedRestore why its topic is not served yet; empty for most
      */
     public record GroupView(
@@ -141,6 +144,7 @@ public record ClusterSnapshot(
             String moving,
             long uncommittedMillis,
             List<Integer> lostLogOn,
+            boolean lacksRoom,
             String unfinishedRestore) {
         /** A leader commits many times a second if there is something to commit. */
         public static final long STUCK_MILLIS = 2_000;
@@ -159,6 +163,17 @@ public record ClusterSnapshot(
             return !hasLeader() && !lostLogOn.isEmpty();
         }
 
+        /** Whether the nodes that are missing could not give it a quorum, because too many of its logs are damaged. */
+        public boolean hasDamagedMajority() {
+            return !hasQuorum()
+                    && 2 * replicas.stream().filter(quarantined::containsKey).count() >= replicas.size();
+        }
+
+        /** Whether no other node has a log, or gives one up in a move. */
+        boolean isOnlyOn(int node) {
+            return replicas.equals(List.of(node)) && moving.isEmpty();
+        }
+
         /** After a recovery, a leader serves with fewer voters than the group has replicas. */
         public boolean hasQuorum() {
             return live.size() > replicas.size() / 2 || hasLeader() && voters.haveMajorityWithout(node -> false);
@@ -174,7 +189,7 @@ public record ClusterSnapshot(
 
         /** Whether appends and default reads are served. */
         public boolean isServed() {
-            return hasQuorum() && hasLeader() && !commitsNothing();
+            return hasQuorum() && hasLeader() && !commitsNothing() && !lacksRoom;
         }
 
         /** Its state in a few words; empty if there is nothing to say. */
@@ -187,6 +202,9 @@ public record ClusterSnapshot(
             }
             if (!hasLeader()) {
                 return hasLostItsLog() ? "no replica has the log" : "no leader yet";
+            }
+            if (lacksRoom) {
+                return "disks are full";
             }
             String remark = isUnderReplicated() ? "under-replicated" : "";
             return remark + (remark.isEmpty() || moving.isEmpty() ? "" : ", ") + moving;
@@ -301,6 +319,7 @@ public record ClusterSnapshot(
         private final List<DescribeClusterResponse> answers;
         private final Map<Integer, State> states = new TreeMap<>();
         private final Set<Integer> lost = new TreeSet<>();
+        private final Set<Integer> full = new TreeSet<>();
 
         /** Their standing does not say that they are not admitted. */
         private final Set<Integer> leavingInTrouble = new TreeSet<>();
@@ -326,6 +345,9 @@ public record ClusterSnapshot(
                 states.put(node.getNodeId(), stateOf(node.getNodeId()));
             }
             for (DescribeClusterResponse answer : this.answers) {
+                if (answer.getDisk().getSpace() == DiskSpace.DISK_SPACE_FULL) {
+                    full.add(answer.getNodeId());
+                }
                 // Some nodes may not know yet that this one asks to be readmitted.
                 answer.getNodesList().stream()
                         .filter(node -> node.getStanding() == NodeStanding.NODE_STANDING_LOST)
@@ -646,7 +668,20 @@ public record ClusterSnapshot(
                     moving(partition),
                     leader.getUncommittedMs(),
                     live.equals(replicas) && empty.containsAll(replicas) ? readmittedMajority(partition) : List.of(),
+                    lacksRoom(topic, voters, takesPart),
                     restore);
+        }
+
+        /** The registry and the coordinators go on in the reserve of a full disk. */
+        private boolean lacksRoom(String topic, Voters voters, Predicate<Integer> takesPart) {
+            return !topic.isEmpty()
+                    && InternalTopic.holdsRecords(topic)
+                    && voters.all().stream().anyMatch(full::contains)
+                    && 2
+                                    * voters.all().stream()
+                                            .filter(takesPart.and(node -> !full.contains(node)))
+                                            .count()
+                            <= voters.all().size();
         }
 
         /** The old member of a readmitted node leaves, while the node stays. Any other node that leaves may have the log. */

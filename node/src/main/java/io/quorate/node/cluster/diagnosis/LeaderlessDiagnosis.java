@@ -39,13 +39,17 @@ final class LeaderlessDiagnosis {
      * operator.
      */
     private void addDamagedMajority(List<Integer> missing, List<String> facts) {
+        boolean isAlone = group.isOnlyOn(missing.get(0));
         findings.add(
                 Cause.NO_QUORUM,
                 Severity.OUTAGE,
-                "a majority of the replicas is damaged: " + names(missing)
-                        + " look for the missing records in each other's logs",
+                isAlone
+                        ? "its only replica is damaged"
+                        : "a majority of the replicas is damaged: " + names(missing)
+                                + " look for the missing records in each other's logs",
                 facts,
-                "if no replica has it any more, `quorate topic accept-loss " + ShellWords.name(group.name())
+                (isAlone ? "unless you have a backup" : "if no replica has it any more")
+                        + ", `quorate topic accept-loss " + ShellWords.name(group.name())
                         + "` continues without these records, and keeps all others");
     }
 
@@ -71,10 +75,7 @@ final class LeaderlessDiagnosis {
         List<Integer> mayReturn =
                 missing.stream().filter(node -> !partition.hasLostItsDisk(node)).toList();
         List<Integer> wanted = mayReturn.size() >= needed ? mayReturn : missing;
-        long away = missing.stream()
-                .filter(node -> !group.quarantined().containsKey(node))
-                .count();
-        if (away < needed) {
+        if (group.hasDamagedMajority()) {
             addDamagedMajority(missing, facts);
         } else {
             addMissingNodes(missing, needed, wanted, facts);

@@ -48,10 +48,10 @@ final class ReplicaDiagnosis {
             findings.add(
                     Cause.REPLICA_QUARANTINED,
                     Severity.WARNING,
-                    "the log on node " + node + " is damaged; its replica neither votes nor serves until it has been"
-                            + " repaired from the others: " + damage,
+                    "the log on node " + node + " is damaged; its replica neither votes nor serves"
+                            + (group.isOnlyOn(node) ? ": " : " until it has been repaired from the others: ") + damage,
                     eventsOn(node, EventKind.EVENT_KIND_REPLICA_QUARANTINED),
-                    "wait for the repair; if it happens again, check the disk of node " + node);
+                    afterDamage(group, node));
         } else if (failure != null) {
             findings.add(
                     Cause.REPLICA_FAILED,
@@ -94,6 +94,13 @@ final class ReplicaDiagnosis {
         }
         partition.disk(node).ifPresent(disk -> addDisk(node, disk));
         evidence.cluster().node(node).flatMap(ClockText::fault).ifPresent(fault -> addClock(node, fault));
+    }
+
+    static String afterDamage(GroupView group, int node) {
+        return (group.isOnlyOn(node)
+                        ? "no other replica can repair it, so waiting does not help;"
+                        : "wait for the repair; if it happens again,")
+                + " check the disk of node " + node;
     }
 
     private void addClock(int node, String fault) {

@@ -38,6 +38,9 @@ final class Tally {
                             node.state(),
                             node.standing(),
                             node.zone(),
+                            node.disk()
+                                    .filter(disk -> disk.space() == ClusterSnapshot.SpaceLevel.FULL)
+                                    .isPresent(),
                             ZoneDiagnosis.hasDiskTrouble(node))));
             if (ZoneDiagnosis.appliesTo(nodes)) {
                 now.add(List.of(nodes.metadata().live(), nodes.metadata().isServed()));

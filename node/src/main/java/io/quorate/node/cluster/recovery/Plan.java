@@ -159,6 +159,9 @@ public final class Plan {
                 lackOf(group)
                         + (group.getDamaged()
                                 ? "; the best log is damaged, and empty entries replace the damaged ones"
+                                        + (group.getEndIndex() > group.getLastIndex()
+                                                ? "; the intact records behind them are kept"
+                                                : "")
                                 : "");
         };
     }
