@@ -94,4 +94,17 @@ class DevVerbsTest {
         assertTrue(out.matches("\\{\"stopped\":\"dev-1\",\"elapsedMs\":[0-9.]+}\n"), out);
         assertFalse(node.isAlive());
     }
+
+    @Test
+    @DisplayName("delete the ephemeral data that a killed cluster has left, and no other")
+    void stopEphemeral() throws IOException {
+        Path root = directory.resolve(DevState.DEFAULT_DIRECTORY);
+        Path ephemeral = Files.createDirectories(root.resolve("ephemeral/node-1"));
+        Path kept = Files.createDirectories(root.resolve("data/node-1"));
+
+        json("dev", "stop");
+
+        assertFalse(Files.exists(ephemeral));
+        assertTrue(Files.exists(kept));
+    }
 }

@@ -134,6 +134,7 @@ final class DevCluster {
         long deadline = System.nanoTime() + START_LIMIT.toNanos();
         awaitListening(supervisor, deadline);
         boolean topicsMade = false;
+        boolean isDamaged = false;
         long healthDeadline = deadline;
         while (true) {
             supervisor.checkAllAlive();
@@ -154,6 +155,14 @@ final class DevCluster {
                 if (new StartReport(cluster, options.topicPlans()).isSettledOn(answers.keySet())
                         || served && System.nanoTime() > healthDeadline) {
                     return cluster;
+                }
+            }
+            if (allMet && !isDamaged) {
+                StartReport report = new StartReport(ClusterSnapshot.of(answers.values()), options.topicPlans());
+                isDamaged = report.isStoppedByDamage();
+                if (isDamaged) {
+                    say("logs are damaged; waiting up to " + HEALTH_LIMIT.toSeconds() + " s for them to serve");
+                    deadline = System.nanoTime() + HEALTH_LIMIT.toNanos();
                 }
             }
             if (System.nanoTime() > deadline) {
@@ -304,18 +313,23 @@ final class DevCluster {
         long begin = System.nanoTime();
         supervisor.stopAll();
         if (options.ephemeral) {
+            sayIfOpen("deleting the data; that takes a while if there is much");
             directory.deleteEphemeral();
         }
         if (failed) {
             return;
         }
+        sayIfOpen("stopped all nodes in " + Durations.format(System.nanoTime() - begin)
+                + (options.ephemeral ? "; data deleted" : "; data kept in " + shownDirectory));
+        Runtime.getRuntime().halt(ExitCode.OK);
+    }
+
+    private void sayIfOpen(String text) {
         try {
-            say("stopped all nodes in " + Durations.format(System.nanoTime() - begin)
-                    + (options.ephemeral ? "; data deleted" : "; data kept in " + shownDirectory));
+            say(text);
         } catch (RuntimeException e) {
             // The output is closed. The nodes are stopped nevertheless.
         }
-        Runtime.getRuntime().halt(ExitCode.OK);
     }
 
     private synchronized void say(String text) {

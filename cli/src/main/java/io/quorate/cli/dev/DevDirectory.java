@@ -166,6 +166,25 @@ record DevDirectory(Path root) {
         }
     }
 
+    /** Finishes the work of a supervisor that was killed before it had deleted its data. */
+    void deleteAbandonedEphemeral() {
+        if (!FileKind.exists(home(true))) {
+            return;
+        }
+        try (AutoCloseable unused = new NioDisk().lock(root.resolve("dev.lock"))) {
+            deleteEphemeral();
+        } catch (LockedException e) {
+            // Another cluster has started here, and the data may be its own.
+        } catch (Exception e) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "IO",
+                    "cannot delete " + home(true) + ": " + e,
+                    "the nodes have stopped; delete it by hand",
+                    e);
+        }
+    }
+
     /** Deletes the data of an ephemeral cluster. */
     void deleteEphemeral() {
         Path home = home(true);

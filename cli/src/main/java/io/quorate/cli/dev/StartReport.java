@@ -27,6 +27,12 @@ record StartReport(ClusterSnapshot cluster, List<TopicPlan> topics) {
                         .allMatch(StartReport::isReady);
     }
 
+    /** Whether damage keeps the registry or a partition from serving. That may last until the user acts. */
+    boolean isStoppedByDamage() {
+        return cluster.metadata().hasDamagedMajority()
+                || cluster.partitions().stream().anyMatch(ClusterSnapshot.GroupView::hasDamagedMajority);
+    }
+
     static boolean isReady(NodeView node) {
         return node.state() == ClusterSnapshot.State.UP
                 && node.trouble().isEmpty()

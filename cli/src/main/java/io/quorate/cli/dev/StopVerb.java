@@ -46,6 +46,7 @@ final class StopVerb extends RunningDevVerb {
             Pause.millis(POLL_MILLIS);
         }
         DevState.delete(directory.root());
+        directory.deleteAbandonedEphemeral();
         long elapsed = System.nanoTime() - begin;
         report(
                 List.of("stopped in " + Durations.format(elapsed)),

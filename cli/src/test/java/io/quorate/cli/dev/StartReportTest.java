@@ -9,6 +9,7 @@ import io.quorate.cli.dev.StartOptions.TopicPlan;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.NodeState;
+import io.quorate.v1.ReplicaRole;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
@@ -62,5 +63,20 @@ class StartReportTest {
         answer.getNodesBuilder(0).setTrouble("node 1 is new");
 
         assertFalse(report().isSettledOn(Set.of(1)));
+    }
+
+    @Test
+    @DisplayName("tells a damaged partition from one that only waits for its election")
+    void damaged() {
+        createTopic();
+        answer.getTopicsBuilder(0).getPartitionsBuilder(0).clearLeaderId();
+        assertFalse(report().isStoppedByDamage());
+
+        answer.addLocalGroupsBuilder()
+                .setGroupId(1)
+                .setRole(ReplicaRole.REPLICA_ROLE_QUARANTINED)
+                .setFailure("ROT");
+
+        assertTrue(report().isStoppedByDamage());
     }
 }
