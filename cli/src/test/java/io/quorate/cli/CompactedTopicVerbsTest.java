@@ -144,4 +144,19 @@ class CompactedTopicVerbsTest {
         assertEquals(
                 "", run("", "topic alter " + name + " --max-batch-bytes 64KiB").err());
     }
+
+    @ParameterizedTest(name = "{1}")
+    @CsvSource(delimiter = '|', textBlock = """
+            new-age    | --set cleanup.policy=compact --set compaction=on --retention 5s | warning: retention.ms deletes nothing.*
+            new-policy | --set compaction=on      | warning: compaction=on does nothing.*
+            new-lags   | --compact --set max.compaction.lag.ms=1h --set min.compaction.lag.ms=2h | warning: .*erases no value within 1h.*
+            new-both   | --compact --retention 5s | ''
+            new-plain  | --compact                | ''
+            """)
+    @DisplayName("is warned at its creation of settings that do nothing:")
+    void warnedAtCreation(String name, String options, String warning) {
+        String said = run("", "topic create " + name + " " + options).err().strip();
+
+        assertTrue(said.matches(warning), said);
+    }
 }

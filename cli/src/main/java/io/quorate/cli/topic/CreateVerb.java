@@ -9,6 +9,7 @@ import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.TopicOptions;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -64,8 +65,10 @@ final class CreateVerb extends ClientVerb {
             TopicInfo topic;
             String done = "created topic ";
             try {
-                topic = client.admin()
-                        .createTopic(name, partitions, replicas, compact ? settings.compacted() : settings.options());
+                TopicOptions options = compact ? settings.compacted() : settings.options();
+                topic = client.admin().createTopic(name, partitions, replicas, options);
+                TopicPrice.withoutEffect(topic, options)
+                        .forEach(sentence -> terminal().error("warning: " + sentence));
             } catch (QuorateException e) {
                 if (!ifMissing || !e.reason().equals("TOPIC_EXISTS")) {
                     throw e;

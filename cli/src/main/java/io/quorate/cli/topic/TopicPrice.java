@@ -179,8 +179,16 @@ final class TopicPrice {
 
     /** One sentence for each setting that the change names in vain, or puts out of effect. */
     List<String> withoutEffect(TopicOptions change) {
-        TopicSettings present = present();
-        TopicSettings next = changed(present, change);
+        return withoutEffect(present(), changed(present(), change), change);
+    }
+
+    /** One sentence for each setting that the creation of this topic has named in vain. */
+    static List<String> withoutEffect(TopicInfo created, TopicOptions asked) {
+        TopicSettings settings = changed(settingsOf(created), asked);
+        return withoutEffect(settings, settings, asked);
+    }
+
+    private static List<String> withoutEffect(TopicSettings present, TopicSettings next, TopicOptions change) {
         Set<String> named = texts(change).keySet();
         List<String> sentences = new ArrayList<>();
         for (TopicSetting<Long> limit : List.of(TopicSetting.RETENTION_MS, TopicSetting.RETENTION_BYTES)) {
@@ -216,6 +224,10 @@ final class TopicPrice {
     }
 
     private TopicSettings present() {
+        return settingsOf(topic);
+    }
+
+    private static TopicSettings settingsOf(TopicInfo topic) {
         return TopicOutput.settingsOf(topic)
                 .with(TopicSetting.RETENTION_MS, topic.retention().toMillis())
                 .with(TopicSetting.RETENTION_BYTES, topic.retentionBytes());
