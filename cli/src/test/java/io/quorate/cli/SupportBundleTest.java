@@ -60,8 +60,8 @@ class SupportBundleTest {
     @TempDir
     static Path directory;
 
-    /** The ports for peers of nodes 1 and 2, then those for clients, then one for metrics. */
-    private static final List<Integer> ports = LoopbackPorts.check(List.of(0, 0, 0, 0, 0));
+    /** The ports for peers of nodes 1 and 2, then those for clients, then one for metrics and one for traces. */
+    private static final List<Integer> ports = LoopbackPorts.check(List.of(0, 0, 0, 0, 0, 0));
 
     private static final List<QuorateServer> nodes = new ArrayList<>();
     private static final List<String> secrets = new ArrayList<>(List.of("planted"));
@@ -73,7 +73,7 @@ class SupportBundleTest {
         Files.writeString(directory.resolve("admin"), PASSWORD);
         Files.writeString(directory.resolve("first"), "admin:" + PASSWORD);
         nodes.add(start(1, "metrics.listen=" + address(4)));
-        nodes.add(start(2, "node.join=false"));
+        nodes.add(start(2, "traces.endpoint=http://" + address(5) + "/planted-in-a-path"));
         for (QuorateServer node : nodes) {
             assertTrue(node.awaitReady(PATIENCE));
         }

@@ -72,6 +72,13 @@ public final class EffectiveConfig {
         return setting == null ? key.defaultText() : setting.text();
     }
 
+    /** Like {@link #text}, for readers on other machines. */
+    public String shown(ConfigKey<?> key) {
+        return key.equals(ConfigKeys.TRACES_ENDPOINT)
+                ? find(ConfigKeys.TRACES_ENDPOINT).map(TracesConfig::shown).orElse(text(key))
+                : text(key);
+    }
+
     @Override
     public boolean equals(Object other) {
         return other instanceof EffectiveConfig config && settings.equals(config.settings);

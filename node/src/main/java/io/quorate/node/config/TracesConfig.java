@@ -16,12 +16,13 @@ import java.util.Optional;
  */
 public record TracesConfig(URI endpoint, int maxPerSecond, int rootsPerSecond, Duration slow) {
     private static final int MAX_PORT = 65_535;
+    private static final String USUAL_PATH = "/v1/traces";
 
     static final ValueType<URI> ENDPOINT = ValueType.of(
             "an http or https URL",
             text -> {
                 URI url = webUrl(text, "http://collector:4318");
-                return url.getRawPath().length() <= 1 ? url.resolve("/v1/traces") : url;
+                return url.getRawPath().length() <= 1 ? url.resolve(USUAL_PATH) : url;
             },
             URI::toString);
 
@@ -41,6 +42,11 @@ public record TracesConfig(URI endpoint, int maxPerSecond, int rootsPerSecond, D
             throw new IllegalArgumentException(expected);
         }
         return url;
+    }
+
+    /** The endpoint for logs and reports. Some collectors take their key in the path, so only the usual one is shown. */
+    public static String shown(URI endpoint) {
+        return endpoint.getRawPath().equals(USUAL_PATH) ? endpoint.toString() : endpoint.resolve("/") + "...";
     }
 
     /** Returns empty if traces are off. */

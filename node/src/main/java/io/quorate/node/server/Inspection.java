@@ -62,7 +62,7 @@ final class Inspection {
         return ConfigKeys.all().stream()
                 .map(key -> NodeSetting.newBuilder()
                         .setKey(key.name())
-                        .setValue(config.text(key))
+                        .setValue(config.shown(key))
                         .setSource(SettingSource.valueOf(
                                 "SETTING_SOURCE_" + config.origin(key).kind()))
                         .setSourceName(config.origin(key).detail())

@@ -43,7 +43,7 @@ final class Tracing {
                 "node {} sends the spans of up to {} appends a second to {}",
                 settings.nodeId().value(),
                 config.maxPerSecond(),
-                config.endpoint());
+                TracesConfig.shown(config.endpoint()));
     }
 
     /** Returns an observer that also tells the traces how long each flush took. */

@@ -19,6 +19,7 @@ import io.opentelemetry.sdk.trace.SpanProcessor;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.opentelemetry.sdk.trace.samplers.Sampler;
+import io.quorate.node.config.TracesConfig;
 import io.quorate.node.seam.Clock;
 import io.quorate.raft.log.NodeId;
 import java.net.URI;
@@ -183,7 +184,7 @@ public final class SpanExport implements AutoCloseable {
             warnedNanos = OptionalLong.of(now);
             LOG.warn(
                     "cannot send spans to {}: {}; {} are dropped so far; check the collector and traces.endpoint",
-                    endpoint,
+                    TracesConfig.shown(endpoint),
                     why,
                     total);
         }
