@@ -12,6 +12,9 @@ import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Group;
+import io.quorate.v1.InspectionServiceGrpc;
+import io.quorate.v1.ListGroupSummariesRequest;
+import io.quorate.v1.ListGroupSummariesResponse;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.ReplicaRole;
 import io.quorate.v1.Topic;
@@ -22,6 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -44,6 +48,9 @@ final class DescribingNodes implements AutoCloseable {
     /** Changes each answer that should have the topics. */
     volatile Consumer<DescribeClusterResponse.Builder> whole = view -> {};
 
+    /** So many lists of groups lack a coordinator, as during its hand-over. */
+    final AtomicInteger incompleteLists = new AtomicInteger();
+
     private final List<Server> servers = new ArrayList<>();
     private final List<DescribeClusterResponse> views = new CopyOnWriteArrayList<>();
 
@@ -63,6 +70,7 @@ final class DescribingNodes implements AutoCloseable {
             servers.add(NettyServerBuilder.forAddress(
                             new InetSocketAddress("127.0.0.1", 0), InsecureServerCredentials.create())
                     .addService(new Service(id))
+                    .addService(new GroupLists())
                     .build()
                     .start());
             common.addNodesBuilder().setNodeId(id).setClientAddress(address(id)).setState(NodeState.NODE_STATE_UP);
@@ -127,6 +135,17 @@ final class DescribingNodes implements AutoCloseable {
     @Override
     public void close() {
         servers.forEach(Server::shutdownNow);
+    }
+
+    private final class GroupLists extends InspectionServiceGrpc.InspectionServiceImplBase {
+        @Override
+        public void listGroupSummaries(
+                ListGroupSummariesRequest request, StreamObserver<ListGroupSummariesResponse> client) {
+            client.onNext(ListGroupSummariesResponse.newBuilder()
+                    .setMissingCoordinators(incompleteLists.getAndDecrement() > 0 ? 1 : 0)
+                    .build());
+            client.onCompleted();
+        }
     }
 
     private final class Service extends ClusterServiceGrpc.ClusterServiceImplBase {

@@ -31,6 +31,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("sockets")
 @DisplayName("A command that asks every node")
@@ -163,6 +165,20 @@ class LargeSurveyTest {
             assertEquals(ExitCode.NOT_FOUND, with.exitCode(), with::toString);
             assertEquals(ExitCode.UNAVAILABLE, without.exitCode(), without::toString);
             assertTrue(without.err().contains("cannot tell whether other/0 exists"), without::err);
+        }
+    }
+
+    @ParameterizedTest(name = "{0} lists lack it")
+    @CsvSource({"1,false", "1000,true"})
+    @DisplayName("lets a support bundle wait for a coordinator's hand-over, but not for the end of an outage:")
+    void bundleDuringHandOver(int incompleteLists, boolean lacksGroups) throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 0)) {
+            nodes.incompleteLists.set(incompleteLists);
+
+            Ran ran = run(nodes.address(1), "support bundle " + incompleteLists + ".zip");
+
+            assertEquals(ExitCode.OK, ran.exitCode(), ran::toString);
+            assertEquals(lacksGroups, (ran.out() + ran.err()).contains("lacks the consumer groups"), ran::toString);
         }
     }
 

@@ -104,7 +104,7 @@ public final class ServerVerb extends Verb {
                     checkDataDirectory(checked);
                 }
             } else {
-                memory.ifPresent(given -> log(given, checked));
+                memory.ifPresent(given -> log(given, checked, System.getProperties()));
                 run(checked, format);
             }
             return ExitCode.OK;
@@ -118,22 +118,22 @@ public final class ServerVerb extends Verb {
         }
     }
 
-    private static void log(NodeMemory memory, NodeConfig config) {
+    static void log(NodeMemory memory, NodeConfig config, Properties system) {
         Logger log = LoggerFactory.getLogger(ServerVerb.class);
         log.info(
                 "node {} has {}; collector {}",
                 config.nodeId().value(),
                 memory.describe(config),
-                System.getProperty("quorate.memory.collector"));
+                system.getProperty("quorate.memory.collector"));
         memory.warnings(config).forEach(log::warn);
-        if (hasLostCache(System.getProperties())) {
+        if (hasLostCache(system)) {
             log.warn("Java cannot use its cache, so this node warms up slower; "
                     + "if it is outdated or damaged, run QUORATE_CDS=create quorate training");
         }
     }
 
     /** The launcher knows an outdated cache. Java drops a damaged one without a word, and then shares no classes. */
-    static boolean hasLostCache(Properties system) {
+    private static boolean hasLostCache(Properties system) {
         return switch (system.getProperty("quorate.aot", "")) {
             case "outdated" -> true;
             case "given" -> !system.getProperty("java.vm.info", "").contains("sharing");

@@ -152,8 +152,8 @@ final class ClusterParts {
                         .count()))
                 .orElseThrow()
                 .getNodeId();
-        long start = System.nanoTime();
         Optional<ListGroupSummariesResponse> list = listGroups(node);
+        long start = System.nanoTime();
         while (list.filter(some -> some.getMissingCoordinators() > 0).isPresent()
                 && System.nanoTime() - start < HAND_OVER_NANOS) {
             Pause.millis(ASK_AGAIN_MILLIS);

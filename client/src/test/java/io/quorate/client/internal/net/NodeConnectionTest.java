@@ -35,6 +35,12 @@ class NodeConnectionTest {
     }
 
     @Test
+    @DisplayName("says that the answer is missing until its first call has ended")
+    void firstCall() {
+        assertEquals("no answer yet", node.lastError());
+    }
+
+    @Test
     @DisplayName("still names the refusal after later calls have timed out")
     void lateCallHidesNothing() {
         fails(REFUSED);
