@@ -133,6 +133,7 @@ final class AdmittedNode {
     private final RequestRouter router;
     private final SecurityDuties duties;
     private final Sources sources;
+    private final boolean hasHadBreak;
 
     private State state = State.ACTIVE;
     /** Completes a stop that was requested during the withdrawal. */
@@ -184,6 +185,7 @@ final class AdmittedNode {
                 seams.filesExecutor(),
                 settings.fileRoom());
         directories.startTermsAt(life.get().generation());
+        hasHadBreak = life.get().generation() > 0;
         contradicted = directories.contradicted();
         GroupLog registryLog;
         try {
@@ -333,7 +335,15 @@ final class AdmittedNode {
                 warnings);
         missingLogs = new MissingLogs(life, replicas.reports(), warnings);
         firstLeaders = new FirstLeaders(
-                self, replicas.campaigns(), this::registry, contacts::others, questions, peers, warnings);
+                self,
+                replicas.campaigns(),
+                this::registry,
+                contacts::others,
+                guard::isUnadmitted,
+                life.get().tentative(),
+                questions,
+                peers,
+                warnings);
         balancer = host.newBalancer(
                 () -> gossip.changes() + metadata.appliedIndex(),
                 node -> registry().maintenance().isDrained(node.value()));
@@ -465,6 +475,15 @@ final class AdmittedNode {
         return replicas.reports().count();
     }
 
+    /** Counts the logs that were set aside since the start; 0 until the registry can tell their topics. */
+    int setAsideCount() {
+        return earlier.isRegistryCurrent() ? replicas.setAsideCount() : 0;
+    }
+
+    boolean hasNoTopic(long groupId) {
+        return follower.hasNoTopic(groupId);
+    }
+
     NodeJournal journal() {
         return journal;
     }
@@ -546,6 +565,9 @@ final class AdmittedNode {
         metadata.whenCurrent(current -> {
             if (current) {
                 follower.onRegistryCurrent();
+                if (hasHadBreak) {
+                    follower.dropUnknownLogs();
+                }
             } else {
                 timers.schedule(Job.REGISTRY_RETRY, REGISTRY_RETRY_MILLIS, this::awaitCurrentRegistry);
             }
@@ -675,6 +697,14 @@ final class AdmittedNode {
 
     void forgetClock(NodeId peer) {
         time.forget(peer);
+    }
+
+    /** Returns false for all but the comparison of restored copies, which needs no trust. */
+    boolean deliverUntrusted(NodeId from, PeerMessage message) {
+        return hasHadBreak
+                && message instanceof PeerMessage.Exchange exchange
+                && questions.isOfKind(exchange, FirstLeaders.KIND_NUMBER)
+                && questions.deliver(from, exchange);
     }
 
     /** Passes a message to its replica. Returns false if the message is damaged or has no replica here. */

@@ -116,6 +116,20 @@ final class RegistryFollower implements MetadataService.Listener {
         onRegistryChanged();
     }
 
+    /** Call it once the registry is current. Only a restore from older copies leaves logs that it has never heard of. */
+    void dropUnknownLogs() {
+        if (!stopped) {
+            replicas.removeLeftovers(
+                    groups -> groups.stream().filter(this::hasNoTopic).toList(), this::leftAt);
+        }
+    }
+
+    boolean hasNoTopic(long groupId) {
+        return earlier.isRegistryCurrent()
+                && groupId != GroupName.METADATA.groupId()
+                && metadata.get().registry().nameOf(groupId).isEmpty();
+    }
+
     /** Passes on only the partitions that have changed. */
     private void follow(TopicState topic) {
         Optional<StoredRestore> restore = metadata.get().registry().restores().unfinished(topic.name());
@@ -210,7 +224,7 @@ final class RegistryFollower implements MetadataService.Listener {
     }
 
     @Override
-    public void onTopicDeleted(TopicState topic) {
+    public void onTopicDeleted(TopicState topic, boolean isCertain) {
         followed.remove(topic.name());
         if (metadata.get().isRecovered()) {
             // A deletion that is replayed after a start is not a new event.
@@ -219,7 +233,11 @@ final class RegistryFollower implements MetadataService.Listener {
         for (TopicState.PartitionState partition : topic.partitions()) {
             leaders.forget(partition.groupId());
             gossip.leadsNoMore(partition.groupId());
-            replicas.delete(partition.groupId());
+            if (isCertain) {
+                replicas.delete(partition.groupId());
+            } else {
+                replicas.dropUnknown(partition.groupId());
+            }
         }
     }
 }

@@ -132,7 +132,13 @@ final class StartedNode implements Transport.Receiver {
         timers = new NodeTimers(loop);
         founder = new FounderWatch(settings, seams.dataDirectory(), loop.clock(), warnings);
         setAside = new SetAsideWarning(
-                loop, seams.readExecutor(), seams.disk(), seams.dataDirectory(), warnings, this::erasingTopics);
+                loop,
+                seams.readExecutor(),
+                seams.disk(),
+                seams.dataDirectory(),
+                warnings,
+                this::erasingTopics,
+                groupId -> admitted != null && admitted.hasNoTopic(groupId));
         KnownPeersFile file = new KnownPeersFile(seams.disk(), seams.dataDirectory());
         candidacies = new Candidacies(settings, seams, directory, founder, this::records);
         KnownPeers known = candidacies.readKnownPeers(file, setup);
@@ -547,6 +553,7 @@ final class StartedNode implements Transport.Receiver {
         lives.onRound(node != null && node.metadata().knowsLeader() && hearsMostNodes());
         if (node != null) {
             node.gossipAndReconcile();
+            setAside.onCount(node.setAsideCount());
             founder.onUnconfigured(contacts.unconfigured());
             settleDoubts(node);
             checkIsolation(node);
@@ -592,7 +599,11 @@ final class StartedNode implements Transport.Receiver {
             boolean isForReplica = !(message instanceof PeerMessage.Status
                     || message instanceof PeerMessage.Standing
                     || message instanceof PeerMessage.SignOfLife);
-            if (isForReplica && (trusting == null || !trusting.deliver(from, message))) {
+            if (isForReplica
+                    && (node == null
+                            || !(trusting == null
+                                    ? node.deliverUntrusted(from, message)
+                                    : trusting.deliver(from, message)))) {
                 droppedMessages++;
             }
         });

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventFacts;
 import io.quorate.node.api.EventKind;
@@ -33,9 +34,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The newest copy of a rolling backup, if the two older ones have gone on without it")
@@ -269,7 +272,7 @@ class RestoreOrderTest {
         cluster.topic("t");
         restoreOlderFirst(() -> {
             cluster.topic("given-up");
-            fillRegistry();
+            fillRegistry(newest, "given-up");
         });
         append("after", 2);
         cluster.topic("later");
@@ -283,13 +286,83 @@ class RestoreOrderTest {
         cluster.topic("with-node-3");
     }
 
-    /** Changes a topic until node 3 has a snapshot of the registry. */
-    private void fillRegistry() {
+    @ParameterizedTest(name = "snapshots of its own registry: {0}, at the leader: {1}")
+    @CsvSource({"0,0", "1,0", "0,2", "1,3"})
+    @DisplayName("keeps the records of a topic that only its own registry had, and warns of them:")
+    void newerTopic(int ownSnapshots, int laterSnapshots) {
+        cluster.topic("t");
+        restoreOlderFirst(() -> {
+            cluster.append(cluster.topic("given-up"), VirtualCluster.plain("only here"));
+            IntStream.range(0, ownSnapshots).forEach(each -> fillRegistry(newest, "given-up"));
+        });
+        append("after", 1);
+        IntStream.range(0, laterSnapshots).forEach(each -> fillRegistry(cluster.metadataLeader(), "t"));
+        cluster.run(5_000);
+
+        newest.start();
+        cluster.run(8_000);
+
+        assertEquals(List.of("t"), topicsOf(newest));
+        assertTrue(isOnDisk("only here"));
+        String warnings = newest.api().view().warnings().toString();
+        assertTrue(warnings.contains("group-2-1 belongs to no topic"), warnings);
+    }
+
+    private boolean isOnDisk(String record) {
+        SimulatedDisk disk = newest.disk();
+        return Stream.of("/data/set-aside/group-2-1/groups/2", "/data/set-aside/group-2-1/journal")
+                .map(Path::of)
+                .flatMap(folder -> disk.list(folder).stream().map(folder::resolve))
+                .anyMatch(file -> new String(disk.contents(file), StandardCharsets.ISO_8859_1).contains(record));
+    }
+
+    @Test
+    @DisplayName("keeps no log of a topic that was deleted while it was away, once it has served again")
+    void deletedLater() {
+        cluster.topic("t");
+        cluster.topic("other");
+        restoreOlderFirst(() -> {});
+        newest.start();
+        append("after", 1);
+        cluster.run(5_000);
+        newest.kill();
+        cluster.delete("t").value();
+        IntStream.range(0, 2).forEach(each -> fillRegistry(cluster.metadataLeader(), "other"));
+        cluster.run(5_000);
+
+        newest.start();
+        cluster.run(8_000);
+
+        assertEquals(List.of("other"), topicsOf(newest));
+        assertEquals(List.of(), newest.disk().list(SET_ASIDE));
+    }
+
+    @Test
+    @DisplayName("serves a topic that it had deleted without its records, behind a break that readers can see")
+    void deletedTopic() {
+        cluster.create("other", 2, 1, 0).value();
+        cluster.create("t", 1, 1, 0).value();
+        assertEquals(newest, cluster.leader(T0));
+        long generation = VirtualCluster.marks(newest, T0).generation();
+        restoreOlderFirst(() -> cluster.delete("t").value());
+
+        newest.start();
+
+        assertEquals(List.of(), read(cluster.leader(T0), ReadConsistency.LEADER).batches());
+        assertTrue(
+                Breaks.lieBetween(generation, VirtualCluster.marks(newest, T0).generation()));
+        cluster.delete("t").value();
+    }
+
+    /** Changes a topic until the node has a new snapshot of the registry. */
+    private void fillRegistry(VirtualNode node, String topic) {
         Path registry = Path.of("/data/groups/0");
+        List<String> before = node.disk().list(registry);
         for (long change = 0;
-                newest.disk().list(registry).stream().noneMatch(file -> file.endsWith(".snapshot"));
+                node.disk().list(registry).stream()
+                        .noneMatch(file -> file.endsWith(".snapshot") && !before.contains(file));
                 change++) {
-            cluster.alter("given-up", TopicSettings.Change.NONE.with(TopicSetting.MAX_BATCH_BYTES, 10_000 + change), 0)
+            cluster.alter(topic, TopicSettings.Change.NONE.with(TopicSetting.MAX_BATCH_BYTES, 10_000 + change), 0)
                     .value();
         }
     }

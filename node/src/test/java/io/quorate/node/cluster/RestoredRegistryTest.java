@@ -6,7 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -98,6 +102,68 @@ class RestoredRegistryTest {
         startWithOneLeader(List.of(older.get(2)));
 
         assertFalse(asked.api().view().warnings().toString().contains("newer registry"));
+    }
+
+    @Test
+    @DisplayName("goes on from a newer copy that lacks its voters after the recovery that the warning advises")
+    void recovered() {
+        List<VirtualNode> copied = List.of(older.get(0), older.get(1), newer.get(0));
+        copied.forEach(VirtualNode::start);
+        cluster.run(5_000);
+        assertTrue(older.get(0).api().view().warnings().toString().contains("quorate recover"));
+        VirtualRecovery recovery = new VirtualRecovery(cluster);
+        recovery.stopAll();
+        int[] survivors = copied.stream().mapToInt(node -> node.id().value()).toArray();
+
+        recovery.recover(recovery.planFrom(survivors), survivors);
+        for (VirtualNode node : cluster.all()) {
+            if (!copied.contains(node)) {
+                node.loseDisk();
+                node.start();
+                cluster.run(2_000);
+                cluster.change(new ClusterChange.ReadmitNode(node.id().value())).value();
+                cluster.awaitReady();
+            }
+        }
+
+        assertAllHave("early", "late");
+        cluster.append(new TopicPartition("early", 0), VirtualCluster.plain("a"));
+        cluster.append(new TopicPartition("late", 0), VirtualCluster.plain("a"));
+    }
+
+    @ParameterizedTest(name = "it has an older copy: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("is compared by the other nodes if one runs a release that cannot tell of its copy")
+    void olderRelease(boolean hasOlderCopy) {
+        NodeId mute = (hasOlderCopy ? older : newer).get(1).id();
+        cluster.network().keepFromLeadingRegistry(mute);
+        cluster.network().drop((from, message) -> from.equals(mute) && message instanceof PeerMessage.Exchange);
+        cluster.network()
+                .speak((from, to, message) -> from.equals(mute) && message instanceof PeerMessage.Status status
+                        ? atLevelTwo(status)
+                        : message);
+
+        startWithOneLeader(cluster.all());
+
+        assertAllHave("early", "late");
+    }
+
+    private static PeerMessage atLevelTwo(PeerMessage.Status status) {
+        return new PeerMessage.Status(
+                status.clientAddress(),
+                status.incarnation(),
+                status.leads(),
+                status.complete(),
+                status.diskFull(),
+                status.diskStalled(),
+                status.admission(),
+                status.peerAddress(),
+                2,
+                status.clock(),
+                status.lineage(),
+                status.kafka(),
+                status.zone(),
+                status.sync());
     }
 
     /** Raft's messages stay within each side, so that a second leader is neither prevented nor deposed by luck. */

@@ -113,6 +113,11 @@ public final class PeerGuard {
         return member != null && isRecorded(records.latest(), peer, member.storage());
     }
 
+    /** Whether the peer's last status asked for admission, so that it runs no replica. */
+    public boolean isUnadmitted(NodeId peer) {
+        return asking.containsKey(peer);
+    }
+
     /** Returns the node's disk id if it asks for admission with an empty disk. */
     public Optional<Long> asking(NodeId node) {
         return Optional.ofNullable(asking.get(node))

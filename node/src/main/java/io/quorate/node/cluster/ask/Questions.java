@@ -41,7 +41,7 @@ public final class Questions {
         void take(FieldReader in, Consumer<FieldWriter> reply);
     }
 
-    private record Open(NodeId asked, Consumer<FieldReader> onAnswer, Runnable onDisconnected) {}
+    private record Open(NodeId asked, int kind, Consumer<FieldReader> onAnswer, Runnable onDisconnected) {}
 
     private final NodeId self;
     private final EventLoop loop;
@@ -156,7 +156,7 @@ public final class Questions {
             timeout.cancel();
             answer.accept(result);
         };
-        open.put(id, new Open(asked, in -> end.accept(read(question, in)), () -> {
+        open.put(id, new Open(asked, question.kind(), in -> end.accept(read(question, in)), () -> {
             if (needsConnection) {
                 end.accept(later("the connection to node " + asked.value() + " broke"));
             }
@@ -175,6 +175,19 @@ public final class Questions {
             deliver(self, message);
         } else {
             transport.accept(to, message);
+        }
+    }
+
+    /** Whether the message is a question of this kind, or answers an open one. */
+    public boolean isOfKind(PeerMessage.Exchange message, int kind) {
+        if (message instanceof PeerMessage.Answer) {
+            Open question = open.get(message.id());
+            return question != null && question.kind() == kind;
+        }
+        try {
+            return new FieldReader(message.body(), "a message").integer() == kind;
+        } catch (UnreadableLogException unreadable) {
+            return false;
         }
     }
 

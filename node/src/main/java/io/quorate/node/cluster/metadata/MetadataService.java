@@ -52,7 +52,8 @@ public final class MetadataService implements ReplicaListener {
         /** Topics or nodes have changed; called once for any number of changes that were applied together. */
         void onRegistryChanged();
 
-        void onTopicDeleted(TopicState topic);
+        /** @param isCertain false if a snapshot lacks the topic; a restore may have gone back to before its creation */
+        void onTopicDeleted(TopicState topic, boolean isCertain);
 
         /**
          * The registry was loaded at the start or replaced by a snapshot. Earlier deletions may not be reported one by
@@ -376,13 +377,13 @@ public final class MetadataService implements ReplicaListener {
         public void onOutcome(EntryId entry, Outcome outcome) {
             proposals.onResult(entry, outcome);
             if (outcome instanceof Outcome.TopicDeleted deleted) {
-                listener.onTopicDeleted(deleted.topic());
+                listener.onTopicDeleted(deleted.topic(), true);
             }
         }
 
         @Override
         public void onGone(TopicState topic) {
-            listener.onTopicDeleted(topic);
+            listener.onTopicDeleted(topic, false);
         }
     }
 

@@ -5,6 +5,7 @@ import io.quorate.node.api.KafkaAddresses;
 import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -176,6 +177,13 @@ public final class Peers {
         }
         Peer peer = peers.get(node);
         return peer != null && !peer.broken && lastContactMillis(node).orElse(Long.MAX_VALUE) <= UP_WITHIN_MILLIS;
+    }
+
+    /** Returns the other nodes that are up, also those that are no members here. */
+    public List<NodeId> othersUp() {
+        return peers.keySet().stream()
+                .filter(node -> !node.equals(self) && isUp(node))
+                .toList();
     }
 
     /** Whether the node is not up, unless this node has just started and has not heard it yet. */

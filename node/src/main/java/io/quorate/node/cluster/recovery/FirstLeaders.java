@@ -38,11 +38,16 @@ import java.util.stream.Stream;
  *
  * <p>So a replica without an entry from after the break is {@linkplain HeldCampaigns held} until it has compared its copy
  * with those on the nodes that are up. A node that starts later finds the side that has gone on. A question carries the
- * asker's copies, so of two nodes that decide at the same time, each knows of the other. Event loop only.
+ * asker's copies, so of two nodes that decide at the same time, each knows of the other.
+ *
+ * <p>A node that was added or removed during the backup is trusted by only one side. So the registry is compared with
+ * every node that is up. An untrusted copy can hold a replica back, but never counts as its vote. Event loop only.
  */
 public final class FirstLeaders {
+    public static final int KIND_NUMBER = 13;
+
     private static final ProtobufKind<ReplicaCopies, ReplicaCopies> KIND =
-            new ProtobufKind<>(13, ReplicaCopies.parser(), ReplicaCopies.parser());
+            new ProtobufKind<>(KIND_NUMBER, ReplicaCopies.parser(), ReplicaCopies.parser());
 
     private static final long REGISTRY = GroupName.METADATA.groupId();
     private static final String WARNING = "restored registry";
@@ -60,6 +65,8 @@ public final class FirstLeaders {
     private final HeldCampaigns held;
     private final Supplier<MetadataStateMachine> registry;
     private final Supplier<List<NodeId>> otherNodes;
+    private final Predicate<NodeId> isUnadmitted;
+    private final boolean isAdopted;
     private final Questions questions;
     private final Peers peers;
     private final NodeWarnings warnings;
@@ -78,6 +85,8 @@ public final class FirstLeaders {
             HeldCampaigns held,
             Supplier<MetadataStateMachine> registry,
             Supplier<List<NodeId>> otherNodes,
+            Predicate<NodeId> isUnadmitted,
+            boolean isAdopted,
             Questions questions,
             Peers peers,
             NodeWarnings warnings) {
@@ -85,6 +94,8 @@ public final class FirstLeaders {
         this.held = held;
         this.registry = registry;
         this.otherNodes = otherNodes;
+        this.isUnadmitted = isUnadmitted;
+        this.isAdopted = isAdopted;
         this.questions = questions;
         this.peers = peers;
         this.warnings = warnings;
@@ -137,17 +148,17 @@ public final class FirstLeaders {
 
     private Stream<NodeId> nodesOf(long groupId) {
         return groupId == REGISTRY
-                ? otherNodes.get().stream().filter(peers::takesPart)
+                ? peers.othersUp().stream().filter(isUnadmitted.negate())
                 : registry.get().partition(groupId).stream()
                         .flatMap(partition -> partition.holders().stream())
                         .map(MemberId::node)
-                        .distinct();
+                        .distinct()
+                        .filter(peers::takesPart);
     }
 
     private List<NodeId> toAsk(long groupId) {
         return nodesOf(groupId)
-                .filter(node -> !node.equals(self) && peers.takesPart(node))
-                .filter(node -> !runsOlderRelease(node))
+                .filter(node -> !node.equals(self) && !runsOlderRelease(node))
                 .toList();
     }
 
@@ -186,12 +197,8 @@ public final class FirstLeaders {
 
     private void decide(List<Long> groupIds, Set<NodeId> answered) {
         for (long groupId : groupIds) {
-            // An older release cannot tell of its copies, and a group must not stand still until it is upgraded.
             if (answered.containsAll(toAsk(groupId))
-                    && (nodesOf(groupId).anyMatch(this::runsOlderRelease)
-                            || own(groupId)
-                                    .filter(copy -> mayCampaign(groupId, copy))
-                                    .isPresent())) {
+                    && own(groupId).filter(copy -> mayCampaign(groupId, copy)).isPresent()) {
                 held.release(groupId);
             }
         }
@@ -208,25 +215,51 @@ public final class FirstLeaders {
                 .isPresent();
     }
 
-    private static boolean mayLead(PartitionState partition, RestoredCopy own, Map<NodeId, RestoredCopy> copies) {
+    /** An older release cannot tell of its copies, and a group must not stand still until it is upgraded. */
+    private boolean couldWin(RestoredCopy own, Map<NodeId, RestoredCopy> copies) {
+        return own.couldWin(voter -> peers.takesPart(MemberId.node(voter))
+                && (runsOlderRelease(MemberId.node(voter)) || own.getsVoteOf(copies.get(voter))));
+    }
+
+    private boolean mayLead(PartitionState partition, RestoredCopy own, Map<NodeId, RestoredCopy> copies) {
         copies.keySet().removeIf(member -> !partition.runs(member));
-        return own.mayCampaign(copies, partition.placement(), partition::runs);
+        return couldWin(own, copies)
+                && own.rivalBefore(copies, partition.placement(), partition::runs)
+                        .isEmpty();
     }
 
     private boolean mayLeadRegistry(RestoredCopy own, Map<NodeId, RestoredCopy> copies) {
         // No node can be removed without the registry. A copy that was held compares again when its node is back.
-        copies.values().removeIf(copy -> copy.isHeld() && !peers.takesPart(MemberId.node(copy.member())));
+        copies.values().removeIf(copy -> copy.isHeld() && !peers.isUp(MemberId.node(copy.member())));
         // Only its own copies name the registry's members. So any voter may start, unless its node runs another member.
         List<NodeId> told = Stream.concat(
                         Stream.of(self), copies.keySet().stream().map(MemberId::node))
                 .toList();
         Predicate<NodeId> mayStart = voter -> !told.contains(MemberId.node(voter));
         boolean hasWaited = calls > CALLS_TO_CONNECT;
-        own.rivalBefore(copies, Integer.MAX_VALUE, mayStart)
-                .filter(rival -> hasWaited && rival.isHeld())
-                .ifPresentOrElse(this::warnOf, () -> warnings.clear(WARNING));
-        return (hasWaited || otherNodes.get().stream().allMatch(peers::takesPart))
-                && own.mayCampaign(copies, Integer.MAX_VALUE, mayStart);
+        Optional<RestoredCopy> rival = own.rivalBefore(copies, Integer.MAX_VALUE, mayStart);
+        if (hasWaited && rival.filter(RestoredCopy::isHeld).isPresent()) {
+            warnOf(rival.get());
+        } else if (hasWaited
+                && own.last().index() > 0
+                && rival.filter(other -> !other.membership().isMember(own.member()))
+                        .isPresent()) {
+            warnOfExclusion(rival.get());
+        } else {
+            warnings.clear(WARNING);
+        }
+        // An adopted copy does not know the nodes that were added after it. They need the time to call.
+        boolean hasHeardAll = !isAdopted && otherNodes.get().stream().allMatch(peers::takesPart);
+        return (hasWaited || hasHeardAll) && rival.isEmpty() && couldWin(own, copies);
+    }
+
+    private void warnOfExclusion(RestoredCopy rival) {
+        warnings.raise(
+                WARNING,
+                "node " + MemberId.node(rival.member()).value()
+                        + " has gone on with a registry in which this node is no"
+                        + " member; if this copy is newer, restore all nodes again, and start the newest copies first;"
+                        + " otherwise stop this node, or let it join anew with an empty directory");
     }
 
     private void warnOf(RestoredCopy rival) {

@@ -21,19 +21,17 @@ import org.jspecify.annotations.Nullable;
  * @param isHeld whether it still waits for {@link FirstLeaders}
  */
 record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean canCampaign, boolean isHeld) {
+    boolean couldWin(Predicate<NodeId> wouldVote) {
+        return canCampaign && membership.hasQuorum(voter -> voter.equals(member) || wouldVote.test(voter));
+    }
+
     /**
-     * Whether this copy could win an election, and no rival comes before it.
+     * Returns a copy with other voters that has the first right to campaign.
      *
      * @param others by member: the other copies, as far as they are known
      * @param placement the latest version of the members that the registry knows
      * @param mayStart whether a voter that has not told of its copy may still start
      */
-    boolean mayCampaign(Map<NodeId, RestoredCopy> others, int placement, Predicate<NodeId> mayStart) {
-        return canCampaign
-                && membership.hasQuorum(voter -> voter.equals(member) || getsVoteOf(others.get(voter)))
-                && rivalBefore(others, placement, mayStart).isEmpty();
-    }
-
     Optional<RestoredCopy> rivalBefore(Map<NodeId, RestoredCopy> others, int placement, Predicate<NodeId> mayStart) {
         return others.values().stream()
                 .filter(other -> other.isRivalOf(this)
@@ -42,7 +40,7 @@ record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean 
                 .findFirst();
     }
 
-    private boolean getsVoteOf(@Nullable RestoredCopy voter) {
+    boolean getsVoteOf(@Nullable RestoredCopy voter) {
         return voter != null && last.isAtLeastAsUpToDateAs(voter.last);
     }
 

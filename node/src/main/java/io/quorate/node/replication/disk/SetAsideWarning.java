@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -23,7 +24,7 @@ public final class SetAsideWarning {
 
     private static final String SUBJECT = "disk.set-aside";
     private static final List<String> DIRECTORIES = List.of("groups", "journal", "bases", "stays");
-    private static final Pattern KEPT = Pattern.compile("(group-\\d+|journal)-\\d+");
+    private static final Pattern KEPT = Pattern.compile("(group-\\d{1,18}|journal)-\\d+");
 
     private final GuardedLoop loop;
     private final Executor executor;
@@ -31,6 +32,9 @@ public final class SetAsideWarning {
     private final Path directory;
     private final NodeWarnings warnings;
     private final Supplier<Map<Long, String>> erasingTopics;
+    private final LongPredicate hasNoTopic;
+
+    private int lastCount;
 
     private record Kept(List<String> names, long bytes) {}
 
@@ -41,13 +45,23 @@ public final class SetAsideWarning {
             Disk disk,
             Path root,
             NodeWarnings warnings,
-            Supplier<Map<Long, String>> erasingTopics) {
+            Supplier<Map<Long, String>> erasingTopics,
+            LongPredicate hasNoTopic) {
+        this.hasNoTopic = hasNoTopic;
         this.erasingTopics = erasingTopics;
         this.loop = loop;
         this.executor = executor;
         this.disk = disk;
         this.directory = root.resolve(DataDirectory.SET_ASIDE);
         this.warnings = warnings;
+    }
+
+    /** Updates the warning ahead of its time if the number of logs that this process has set aside has changed. */
+    public void onCount(int count) {
+        if (count != lastCount) {
+            lastCount = count;
+            update();
+        }
     }
 
     /** Measures the files in the background, and then raises or clears the warning. */
@@ -84,8 +98,20 @@ public final class SetAsideWarning {
                         + " prints the records of a log")
                 .orElse("");
         return "keeps " + (((bytes - 1) >> 20) + 1) + " MiB in " + directory.toAbsolutePath()
-                + ", which it no longer uses" + dump + "; delete these files once no partition lacks records"
+                + ", which it no longer uses" + withoutTopic(names) + dump
+                + "; delete these files once no partition lacks records"
                 + unerased(names);
+    }
+
+    private String withoutTopic(List<String> names) {
+        List<String> logs = names.stream()
+                .filter(name -> name.startsWith("group-") && hasNoTopic.test(Long.parseLong(name.split("-", -1)[1])))
+                .toList();
+        return logs.isEmpty()
+                ? ""
+                : "; " + logs.get(0) + (logs.size() == 1 ? " belongs" : " and " + (logs.size() - 1) + " more belong")
+                        + " to no topic: unless it was deleted, a restore or a recovery has gone on from an older"
+                        + " registry, and has dropped the topic";
     }
 
     /** The files may have the only copy of live records, so no deadline makes the node delete them. */

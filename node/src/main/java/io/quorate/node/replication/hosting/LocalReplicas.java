@@ -112,6 +112,7 @@ public final class LocalReplicas {
 
     private ByteLimits byteLimits = ByteLimits.NONE;
 
+    private int setAsideCount;
     private boolean stopped;
     private boolean isRegistryCurrent;
     private boolean recycling = true;
@@ -132,8 +133,10 @@ public final class LocalReplicas {
                 queues,
                 directories,
                 groupId -> !stopped && !slots.containsKey(groupId));
-        directories.tenures().onSetAside((groupId, why) -> context.loop()
-                .execute(() -> context.observer().onSetAside(groupId, why)));
+        directories.tenures().onSetAside((groupId, why) -> context.loop().execute(() -> {
+            setAsideCount++;
+            context.observer().onSetAside(groupId, why);
+        }));
     }
 
     /** The services that the replicas share. */
@@ -392,13 +395,28 @@ public final class LocalReplicas {
 
     /** Stops the replica of a deleted partition, if this node holds one, and removes its log. */
     public void delete(long groupId) {
+        delete(groupId, true);
+    }
+
+    /** Like {@link #delete(long)}, for a partition that the registry lacks. A log from before a restore is set aside. */
+    public void dropUnknown(long groupId) {
+        delete(groupId, false);
+    }
+
+    /** Counts the logs that were set aside since the start. */
+    public int setAsideCount() {
+        return setAsideCount;
+    }
+
+    private void delete(long groupId, boolean isCertain) {
         ReplicaSlot slot = slots.get(groupId);
         unclaimed.forget(groupId);
         if (slot == null) {
-            unclaimed.delete(groupId);
+            unclaimed.delete(groupId, isCertain);
             return;
         }
         slot.deleted = true;
+        slot.isDeletionCertain |= isCertain;
         slot.next = Optional.empty();
         if (!slot.hasEnded()) {
             LOG.info("{}: deleted on {}", slot.wanted.name(), context.self());
@@ -467,7 +485,7 @@ public final class LocalReplicas {
     private void onTenureEnded(ReplicaSlot slot) {
         slots.remove(slot.wanted.name().groupId(), slot);
         if (slot.deleted) {
-            unclaimed.delete(slot.wanted.name().groupId());
+            unclaimed.delete(slot.wanted.name().groupId(), slot.isDeletionCertain);
         } else if (!stopped) {
             slot.next.ifPresent(this::begin);
         }
@@ -491,7 +509,7 @@ public final class LocalReplicas {
                                         .filter(groupId ->
                                                 groupId != GroupName.METADATA.groupId() && !slots.containsKey(groupId))
                                         .forEach(unclaimed::add);
-                                deletedAmong.apply(groups).forEach(this::delete);
+                                deletedAmong.apply(groups).forEach(this::dropUnknown);
                                 unclaimed.groups().forEach(groupId -> leftAt.apply(groupId)
                                         .ifPresent(placement -> leave(groupId, placement)));
                             }

@@ -32,6 +32,9 @@ final class ReplicaSlot {
     /** The whole group is deleted, not only this node's replica of it. */
     boolean deleted;
 
+    /** False if the group is only missing in a snapshot of the registry. */
+    boolean isDeletionCertain;
+
     /** The next tenure of this node, which starts when this one is over. */
     Optional<Wanted> next = Optional.empty();
 

@@ -5,12 +5,14 @@ import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.TenureFile.Tenure;
 import io.quorate.raft.Membership;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -195,6 +197,29 @@ final class Tenures {
         directories.remove(groupId);
         directories.contradicted().forget(groupId);
         files.forget(groupId);
+    }
+
+    /**
+     * Sets the log of a group that the registry does not have aside, unless it has served since the latest break. The
+     * registry cannot tell a deleted topic from one that only newer copies of a backup had.
+     */
+    void keepIfGivenUp(long groupId) {
+        if (directories.lowestTerm() > 0
+                && (directories.journal().isBeingSetAside(groupId)
+                        || (directories.hasLog(groupId) && mayEndBeforeBreak(groupId)))) {
+            setAside(groupId, "the cluster does not have its topic after a restore or a recovery");
+        }
+    }
+
+    private boolean mayEndBeforeBreak(long groupId) {
+        try (LogStore store = directories.openGroup(groupId).store()) {
+            EntryId last = store.recovered().terms().last();
+            return last.index() > 0
+                    ? Breaks.lieBetween(last.term(), directories.lowestTerm())
+                    : store.damage().isPresent();
+        } catch (CorruptLogException damaged) {
+            return true;
+        }
     }
 
     /** Reads the file. A damaged one is replaced if the log names its tenure. */

@@ -64,11 +64,18 @@ final class UnclaimedLogs {
         }
     }
 
-    /** Removes what is left of a deleted group. It must have no open replica. */
-    void delete(long groupId) {
+    /**
+     * Removes what is left of a group that the registry does not have. It must have no open replica.
+     *
+     * @param isCertain whether this node has seen the deletion; see {@link Tenures#keepIfGivenUp}
+     */
+    void delete(long groupId, boolean isCertain) {
         loop.offload(
                 queues.of(groupId),
                 () -> {
+                    if (!isCertain) {
+                        directories.tenures().keepIfGivenUp(groupId);
+                    }
                     directories.tenures().delete(groupId);
                     return groupId;
                 },
