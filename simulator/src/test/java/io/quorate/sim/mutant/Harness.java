@@ -57,9 +57,14 @@ enum Harness {
         this.properties = Arrays.stream(properties).map(Enum::name).toList();
     }
 
-    /** The class that runs one seed. Each mutant's class loader loads it again. */
+    /** The class that runs one seed. A mutant's class loader loads it again. */
     String className() {
         return runner.getName();
+    }
+
+    /** A small harness gets this many times more seeds, because its runs are faster. */
+    int seedFactor() {
+        return this == CORE || this == STORE ? 20 : 1;
     }
 
     /** The names of the invariants that this harness checks. */

@@ -88,8 +88,12 @@ record Mutant(String id, String title, List<String> breaks, Harness by, String p
         }
     }
 
+    /** @throws IllegalArgumentException if there is none */
     static Mutant named(String id) {
-        return read(DIRECTORY.resolve(id + ".txt"));
+        return all().stream()
+                .filter(mutant -> mutant.id().equals(id))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException(DIRECTORY + " has no mutant '" + id + "'"));
     }
 
     private static Mutant read(Path file) {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * Isolates one mutant. It loads the classes of the mutated module and of the modules above it again, and uses the mutated
+ * Isolates mutated code. It loads the classes of the mutated module and of the modules above it again, and uses the mutated
  * version where there is one. All other classes come from the parent loader, and so are compiled to machine code once.
  */
 final class MutantClassLoader extends ClassLoader {
@@ -39,7 +39,7 @@ final class MutantClassLoader extends ClassLoader {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (!name.startsWith("io.quorate.") || moduleOf(name) < firstMutatedModule) {
+        if (!name.startsWith("io.quorate.") || moduleOf(name) < firstMutatedModule || name.equals(ActiveMutant.class.getName())) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {

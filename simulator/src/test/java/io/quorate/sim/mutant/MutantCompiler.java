@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.mutant;
 
+import com.sun.source.util.JavacTask;
+import com.sun.source.util.Trees;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -33,19 +35,28 @@ final class MutantCompiler {
     private MutantCompiler() {}
 
     /** Class files by binary name. */
-    static synchronized Map<String, byte[]> compile(Mutant mutant) {
+    static synchronized Map<String, byte[]> compile(String subject, Map<Path, String> sources) {
         List<JavaFileObject> units = new ArrayList<>();
-        sourcesOf(mutant).forEach((path, text) -> units.add(new Source(path, text)));
+        sources.forEach((path, text) -> units.add(new Source(path, text)));
 
         StringWriter complaints = new StringWriter();
         ClassFiles classFiles = new ClassFiles(LIBRARIES);
         List<String> options =
-                List.of("-proc:none", "-nowarn", "-implicit:none", "-classpath", System.getProperty("java.class.path"));
+                List.of("-proc:none", "-nowarn", "-implicit:none", "-XDstringConcat=inline", "-classpath", System.getProperty("java.class.path"));
         if (!COMPILER.getTask(complaints, classFiles, null, options, null, units)
                 .call()) {
-            throw new IllegalStateException(mutant + " does not compile:\n" + complaints);
+            throw new IllegalStateException(subject + " does not compile:\n" + complaints);
         }
         return classFiles.compiled();
+    }
+
+    static synchronized SourceOutline outline(Path path, String text) {
+        JavacTask task = (JavacTask) COMPILER.getTask(null, LIBRARIES, null, List.of("-proc:none"), null, List.of(new Source(path, text)));
+        try {
+            return new SourceOutline(text, task.parse().iterator().next(), Trees.instance(task).getSourcePositions());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** The text of each changed source, by path. */
@@ -58,7 +69,7 @@ final class MutantCompiler {
         return sources;
     }
 
-    private static String read(Path source) {
+    static String read(Path source) {
         try {
             return Files.readString(ROOT.resolve(source));
         } catch (IOException e) {

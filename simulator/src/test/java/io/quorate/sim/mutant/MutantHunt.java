@@ -3,93 +3,86 @@ package io.quorate.sim.mutant;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.OptionalLong;
+import java.util.PrimitiveIterator;
 import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 
-/** Searches for seeds that expose a mutant. Each hunt tries consecutive seeds until one fails. */
+/** Searches for a seed with which a mutant breaks one of its invariants, or a control any. */
 final class MutantHunt {
-    /** The distance between the first seeds of two hunts. */
-    private static final long SEEDS_APART = 1_000_000;
+    /** A mutant that one seed in a hundred finds outlives this many once in 20,000 hunts. */
+    static final int SEEDS = 1_000;
+
+    /** A bug may break another rule first, by chance. If it keeps doing so, its own invariants do not see it. */
+    private static final int OTHER_FAILURES_MAX = 10;
+
+    /**
+     * @param seed the one that has found the mutant; empty if none has
+     * @param failures of all seeds that were tried
+     */
+    record Outcome(OptionalLong seed, int tried, List<String> failures) {
+        boolean isFound() {
+            return seed.isPresent();
+        }
+
+        @Override
+        public String toString() {
+            return (isFound() ? "found" : "not found") + " in " + tried + " seeds " + failures;
+        }
+    }
 
     private final Mutant mutant;
     private final ClassLoader loader;
-    private final LongFunction<String> runner;
-    private final List<Integer> seedsUntilKilled = new ArrayList<>();
-    private final Map<String, Integer> fired = new TreeMap<>();
-    private int survivedHunts;
 
     MutantHunt(Mutant mutant) {
         this.mutant = mutant;
-        this.loader = new MutantClassLoader(MutantCompiler.compile(mutant));
-        this.runner = load(mutant.by().className());
+        this.loader = MutantSchema.loaderOf(mutant);
     }
 
-    /** Creates an instance of the named class in a class loader with the mutated code. */
+    /** Creates an instance of the named class that runs the mutated code. */
     @SuppressWarnings("unchecked")
     LongFunction<String> load(String className) {
         try {
-            Class<?> runner = loader.loadClass(className);
-            return (LongFunction<String>)
+            Class<?> type = loader.loadClass(className);
+            LongFunction<String> runner = (LongFunction<String>)
                     (mutant.plot().isEmpty()
-                            ? runner.getDeclaredConstructor().newInstance()
-                            : runner.getDeclaredConstructor(String.class).newInstance(mutant.plot()));
+                            ? type.getDeclaredConstructor().newInstance()
+                            : type.getDeclaredConstructor(String.class).newInstance(mutant.plot()));
+            return seed -> ActiveMutant.with(mutant.id(), () -> runner.apply(seed));
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    /**
-     * @param hunts the number of hunts; they stop after the first one that finds nothing
-     * @param seeds the most seeds that one hunt tries
-     */
-    MutantHunt run(int hunts, int seeds) {
-        for (int hunt = 0; hunt < hunts && survivedHunts == 0; hunt++) {
-            hunt(1 + hunt * SEEDS_APART, seeds);
-        }
-        return this;
+    /** Tries the seed that has found the mutant before, and then searches. */
+    Outcome run(long firstSeed, int seeds) {
+        return run(LongStream.concat(KnownSeeds.of(mutant).stream(), range(firstSeed, seeds)));
     }
 
-    private void hunt(long firstSeed, int seeds) {
-        for (int tried = 1; tried <= seeds; tried++) {
-            String outcome = runner.apply(firstSeed + tried - 1);
-            if (!outcome.isEmpty()) {
-                seedsUntilKilled.add(tried);
-                fired.merge(outcome, 1, Integer::sum);
-                return;
+    /** Tries consecutive seeds. */
+    Outcome search(long firstSeed, int seeds) {
+        return run(range(firstSeed, seeds));
+    }
+
+    private LongStream range(long firstSeed, int seeds) {
+        return LongStream.range(firstSeed, firstSeed + (long) seeds * mutant.by().seedFactor());
+    }
+
+    private Outcome run(LongStream seeds) {
+        LongFunction<String> runner = load(mutant.by().className());
+        List<String> failures = new ArrayList<>();
+        int tried = 0;
+        for (PrimitiveIterator.OfLong next = seeds.iterator(); next.hasNext() && failures.size() < OTHER_FAILURES_MAX; ) {
+            long seed = next.nextLong();
+            tried++;
+            String failure = runner.apply(seed);
+            if (!failure.isEmpty()) {
+                failures.add("seed " + seed + ": " + failure);
+                if (mutant.isControl() || mutant.breaks().contains(failure)) {
+                    return new Outcome(OptionalLong.of(seed), tried, failures);
+                }
             }
         }
-        survivedHunts++;
-    }
-
-    Mutant mutant() {
-        return mutant;
-    }
-
-    boolean isKilled() {
-        return survivedHunts == 0;
-    }
-
-    /** How often each invariant ended a hunt. */
-    Map<String, Integer> fired() {
-        return fired;
-    }
-
-    /** Whether each hunt ended with an invariant that the mutant is known to break. */
-    boolean isKilledByItsInvariants() {
-        return isKilled() && mutant.breaks().containsAll(fired.keySet());
-    }
-
-    /** The seed that failed in the first hunt. */
-    long killingSeed() {
-        return seedsUntilKilled.get(0);
-    }
-
-    int medianSeeds() {
-        return seedsUntilKilled.stream().sorted().toList().get(seedsUntilKilled.size() / 2);
-    }
-
-    int worstSeeds() {
-        return seedsUntilKilled.stream().mapToInt(Integer::intValue).max().orElseThrow();
+        return new Outcome(OptionalLong.empty(), tried, failures);
     }
 }

@@ -8,12 +8,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Queue;
+import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -29,20 +31,25 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  *
  * <pre>
  *   -Dmutants=all                 or a list of ids, separated by commas
- *   -Dmutants.hunts=5             hunts per mutant
- *   -Dmutants.seeds=300           most seeds per hunt; multiplied by 20 for the small harnesses
+ *   -Dmutants.hunts=5             hunts per mutant; the first begins with its known seed
+ *   -Dmutants.seeds=1000          most seeds per hunt; multiplied by 20 for the small harnesses
+ *   -Dmutants.first=1             the seed at which the search begins
  *   -Dmutants.control-seeds=100   seeds per control, multiplied likewise; at least as many as the longest hunt took
+ *   -Dmutants.remember=true       writes down the seeds that find the mutants; see {@link KnownSeeds}
  * </pre>
  */
 @DisplayName("The table of mutants")
 class MutantTableTest {
     private static final int HUNTS = Integer.getInteger("mutants.hunts", 5);
-    private static final int SEEDS = Integer.getInteger("mutants.seeds", 300);
+    private static final int SEEDS = Integer.getInteger("mutants.seeds", MutantHunt.SEEDS);
+    private static final long FIRST_SEED = Long.getLong("mutants.first", 1);
     private static final int CONTROL_SEEDS = Integer.getInteger("mutants.control-seeds", 100);
-    /** A small harness gets this many times more seeds, because its runs are faster. */
-    private static final int SMALL_HARNESS = 20;
+    private static final boolean REMEMBERS = Boolean.getBoolean("mutants.remember");
 
-    /** By harness: the most seeds that a hunt has needed so far. */
+    /** The distance between the first seeds of two hunts. */
+    private static final long SEEDS_APART = 1_000_000;
+
+    /** By harness: the most seeds that a hunt has needed so far, divided by its factor. */
     private final Map<Harness, Integer> worst = new ConcurrentHashMap<>();
 
     private final Queue<String> flaws = new ConcurrentLinkedQueue<>();
@@ -52,10 +59,7 @@ class MutantTableTest {
     @DisplayName("is correct: each mutant breaks one of its invariants, and no control breaks any")
     void hunts() throws InterruptedException, ExecutionException {
         String wanted = System.getProperty("mutants");
-        List<Mutant> mutants = Mutant.all().stream()
-                .filter(mutant ->
-                        wanted.equals("all") || List.of(wanted.split(",")).contains(mutant.id()))
-                .toList();
+        List<Mutant> mutants = wanted.equals("all") ? Mutant.all() : Stream.of(wanted.split(",", -1)).map(Mutant::named).toList();
 
         // Controls run last, because their number of seeds depends on the longest hunt.
         hunt(mutants.stream().filter(mutant -> !mutant.isControl()).toList());
@@ -64,7 +68,7 @@ class MutantTableTest {
         assertEquals(List.of(), List.copyOf(flaws));
     }
 
-    /** Hunts one mutant per processor. Their class loaders keep them apart. */
+    /** Hunts one mutant per processor. */
     private void hunt(List<Mutant> mutants) throws InterruptedException, ExecutionException {
         ExecutorService processors =
                 Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors());
@@ -87,26 +91,31 @@ class MutantTableTest {
 
     private String hunt(Mutant mutant) {
         MutantHunt hunt = new MutantHunt(mutant);
-        int times = EnumSet.of(Harness.STORM, Harness.CORE, Harness.STORE).contains(mutant.by()) ? SMALL_HARNESS : 1;
         if (mutant.isControl()) {
-            int seeds = Math.max(CONTROL_SEEDS * times, worst.getOrDefault(mutant.by(), 0));
-            hunt.run(1, seeds);
-            if (hunt.isKilled()) {
-                flaws.add(mutant + " was flagged as " + hunt.fired());
-                return "FLAGGED as " + hunt.fired();
+            int seeds = Math.max(CONTROL_SEEDS, worst.getOrDefault(mutant.by(), 0));
+            return judge(mutant, hunt.search(FIRST_SEED, seeds));
+        }
+        StringJoiner outcomes = new StringJoiner("; ");
+        for (int number = 0; number < HUNTS; number++) {
+            MutantHunt.Outcome outcome = number == 0 ? hunt.run(FIRST_SEED, SEEDS) : hunt.search(FIRST_SEED + number * SEEDS_APART, SEEDS);
+            outcomes.add(judge(mutant, outcome));
+            if (!outcome.isFound()) {
+                break;
             }
-            return "clean over " + seeds + " seeds";
+            worst.merge(mutant.by(), 1 + (outcome.tried() - 1) / mutant.by().seedFactor(), Math::max);
+            if (REMEMBERS && number == 0) {
+                KnownSeeds.remember(mutant, outcome.seed().orElseThrow());
+            }
         }
-        hunt.run(HUNTS, SEEDS * times);
-        if (!hunt.isKilled()) {
-            flaws.add(mutant + " survived");
-            return "SURVIVED " + SEEDS * times + " seeds";
+        return outcomes + (MutantSchema.has(mutant) ? "" : ", in a program of its own");
+    }
+
+    private String judge(Mutant mutant, MutantHunt.Outcome outcome) {
+        if (outcome.isFound() != mutant.isControl()) {
+            return outcome.toString();
         }
-        worst.merge(mutant.by(), hunt.worstSeeds(), Math::max);
-        if (!hunt.isKilledByItsInvariants()) {
-            flaws.add(mutant + " should break " + mutant.breaks() + " and ended with " + hunt.fired());
-        }
-        return "found by " + hunt.fired() + " after " + hunt.medianSeeds() + " seeds in the median, "
-                + hunt.worstSeeds() + " at most";
+        String flaw = (mutant.isControl() ? "FLAGGED, " : "SURVIVED, ") + outcome;
+        flaws.add(mutant + " " + flaw);
+        return flaw;
     }
 }

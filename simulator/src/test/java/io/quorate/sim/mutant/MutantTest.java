@@ -3,8 +3,10 @@ package io.quorate.sim.mutant;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.sim.run.Simulation;
 import io.quorate.sim.scenario.Reduction;
 import io.quorate.sim.soak.MinimiserRun;
 import java.util.Arrays;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
@@ -21,20 +24,51 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the simulator with a few deliberate bugs. {@link MutantTableTest} hunts all of them. */
+/**
+ * Tests the simulator with a few deliberate bugs, and with a tenth of the others: {@code -Dmutants.share=0} to {@code 9}.
+ * {@link MutantTableTest} hunts all of them.
+ */
 @Execution(ExecutionMode.CONCURRENT)
 @DisplayName("The simulator")
 class MutantTest {
+    private static final List<String> ALWAYS = List.of("M01", "M03", "M05", "M24", "E83", "C1", "C6");
+    private static final int SHARES = 10;
+    private static final int CONTROL_SEEDS = 5;
+
+    /** Neighbours have the same harness and a similar cost, so they go to different shares. */
+    private static Stream<Mutant> share(int share) {
+        if (share < 0 || share >= SHARES) {
+            throw new IllegalArgumentException("mutants.share is " + share + ", and must be 0 to " + (SHARES - 1));
+        }
+        List<Mutant> others = Mutant.all().stream()
+                .filter(mutant -> mutant.isApplicable() && !ALWAYS.contains(mutant.id()))
+                .toList();
+        return IntStream.range(0, others.size()).filter(at -> at % SHARES == share).mapToObj(others::get);
+    }
+
+    static Stream<Mutant> chosen() {
+        return Stream.concat(ALWAYS.stream().map(Mutant::named), share(Integer.parseInt(System.getProperty("mutants.share", "0"))));
+    }
+
+    static Stream<Mutant> bugs() {
+        return chosen().filter(mutant -> !mutant.isControl());
+    }
+
+    static Stream<Mutant> controls() {
+        return chosen().filter(Mutant::isControl);
+    }
+
     @ParameterizedTest(name = "{0}")
-    @ValueSource(strings = {"M03", "M05", "M24", "E83"})
+    @MethodSource("bugs")
     @Tag("mutants")
     @DisplayName("finds a deliberate bug and names the broken invariant")
-    void kills(String id) {
-        MutantHunt hunt = new MutantHunt(Mutant.named(id)).run(1, 100);
+    void kills(Mutant mutant) {
+        MutantHunt.Outcome outcome = new MutantHunt(mutant).run(1, MutantHunt.SEEDS);
 
-        assertTrue(hunt.isKilledByItsInvariants(), () -> hunt.mutant() + " ended with " + hunt.fired());
+        assertTrue(outcome.isFound(), () -> mutant + " should break " + mutant.breaks() + ", but is " + outcome);
     }
 
     @Test
@@ -43,10 +77,10 @@ class MutantTest {
             "finds a bug, and shortens the failing run to a scenario that breaks the same invariant and has a timeline")
     void minimises() {
         // Any vote exposes this mutant, so every fault can be dropped and every reduction applies.
-        MutantHunt hunt = new MutantHunt(Mutant.named("M01")).run(1, 100);
-        assertTrue(hunt.isKilledByItsInvariants(), () -> "ended with " + hunt.fired());
+        MutantHunt hunt = new MutantHunt(Mutant.named("M01"));
+        long seed = hunt.run(1, MutantHunt.SEEDS).seed().orElseThrow();
 
-        String outcome = hunt.load(MinimiserRun.class.getName()).apply(hunt.killingSeed());
+        String outcome = hunt.load(MinimiserRun.class.getName()).apply(seed);
 
         String[] facts = outcome.lines().findFirst().orElseThrow().split(">");
         assertEquals(facts[0], facts[1], "invariants");
@@ -60,13 +94,34 @@ class MutantTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @ValueSource(strings = {"C1", "C6"})
+    @MethodSource("controls")
     @Tag("mutants")
     @DisplayName("reports nothing for a harmless change")
-    void sparesControl(String id) {
-        MutantHunt hunt = new MutantHunt(Mutant.named(id)).run(1, 5);
+    void sparesControl(Mutant control) {
+        MutantHunt.Outcome outcome = new MutantHunt(control).search(1, CONTROL_SEEDS);
 
-        assertFalse(hunt.isKilled(), () -> "flagged as " + hunt.fired());
+        assertFalse(outcome.isFound(), () -> control + " is " + outcome);
+    }
+
+    @Test
+    @Tag("mutants")
+    @DisplayName("runs a seed in the program with all mutants as in the product, while none is switched on")
+    void schemaIsNeutral() throws ReflectiveOperationException {
+        Class<?> inSchema = MutantSchema.loaderOf(Mutant.named("M01")).loadClass(Simulation.class.getName());
+
+        assertEquals(Simulation.run(1).toString(), inSchema.getMethod("run", long.class).invoke(null, 1L).toString());
+    }
+
+    @Test
+    @DisplayName("hunts each mutant in exactly one share or always, and rejects an unknown share or id")
+    void sharesHaveAll() {
+        Stream<String> shared = IntStream.range(0, SHARES).boxed().flatMap(MutantTest::share).map(Mutant::id);
+
+        assertEquals(
+                Mutant.all().stream().filter(Mutant::isApplicable).map(Mutant::id).sorted().toList(),
+                Stream.concat(ALWAYS.stream(), shared).sorted().toList());
+        assertThrows(IllegalArgumentException.class, () -> share(SHARES));
+        assertThrows(IllegalArgumentException.class, () -> Mutant.named("M00"));
     }
 
     @TestFactory
@@ -90,7 +145,7 @@ class MutantTest {
                 .filter(Mutant::isApplicable)
                 .map(mutant -> DynamicTest.dynamicTest(
                         mutant.toString(),
-                        () -> assertFalse(MutantCompiler.compile(mutant).isEmpty())));
+                        () -> MutantSchema.loaderOf(mutant)));
     }
 
     @Test
