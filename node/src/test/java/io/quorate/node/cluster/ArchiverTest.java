@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.archive.Archive;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.hosting.LocalReplicas;
+import io.quorate.node.testing.MemoryBucket;
+import io.quorate.raft.Prng;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** The test takes the place of the registry's leader: it names the folder, asks for entries, and states the receipts' times. */
+@DisplayName("The archiver of a partition")
+class ArchiverTest {
+    private static final long FOLDER = 7;
+    private static final long KEEP_MILLIS = 4_000;
+    private static final long STEP_MILLIS = 20;
+
+    private final VirtualCluster cluster = VirtualCluster.started(1);
+    private final KeyedTopic topic = new KeyedTopic(cluster, TopicSettings.DEFAULT);
+    private final long groupId = topic.files.groupId;
+    private final MemoryBucket bucket = new MemoryBucket("memory://first");
+    private final Queue<Runnable> calls = new ArrayDeque<>();
+    private final LocalReplicas replicas = topic.files.leader().sources().replicas();
+    private long folder = FOLDER;
+    private long receiptMillis;
+    private final Archive archive = new Archive(
+            new ArchiveSetup(bucket, calls::add, calls::add, 1_000, KEEP_MILLIS),
+            replicas.context().time(),
+            1 << 20,
+            new Prng(1),
+            () -> folder,
+            () -> receiptMillis,
+            replicas::archived);
+
+    /** Thirty records fill a segment. */
+    private void write(int records) {
+        for (int i = 0; i < records; i++) {
+            topic.write("k=" + "x".repeat(9_000));
+        }
+    }
+
+    private void work() {
+        for (long millis = 0; millis < 2 * KEEP_MILLIS; millis += STEP_MILLIS) {
+            archive.housekeep();
+            while (!calls.isEmpty()) {
+                calls.remove().run();
+            }
+            cluster.run(STEP_MILLIS);
+        }
+    }
+
+    private void wantAll() {
+        archive.want(groupId, Long.MAX_VALUE);
+    }
+
+    private ArchivedLog log() {
+        return ArchivedLog.list(new BucketShelf(bucket, FOLDER, groupId));
+    }
+
+    @Test
+    @DisplayName("stays ended beside its successor, if the folder was gone for a moment during a call of the bucket")
+    void staysEnded() {
+        write(3);
+        wantAll();
+        cluster.poll("a call of the bucket", () -> !calls.isEmpty());
+
+        folder = 0;
+        archive.housekeep();
+        folder = FOLDER;
+        wantAll();
+        work();
+
+        assertEquals(1, bucket.puts.get(), bucket.objects.keySet()::toString);
+    }
+
+    @Test
+    @DisplayName(
+            "keeps a manifest until its successor's entries are archived, although the receipts' clock is far ahead")
+    void receiptsFromTheFuture() {
+        write(40);
+        wantAll();
+        work();
+        long vouchedIndex = log().highestIndex();
+        String needed = log().manifestFor(vouchedIndex).name();
+        cluster.trim(topic.partition, 35).value();
+        work();
+        assertTrue(log().newestManifest().base().lastEntry().index() > log().highestIndex());
+
+        for (int number = 0; number < ArchiveSetup.LAST_RECEIPTS; number++) {
+            receiptMillis = cluster.currentTimeMillis() + 86_400_000;
+            work();
+        }
+
+        assertEquals(needed, log().manifestFor(vouchedIndex).name());
+        wantAll();
+        work();
+        assertTrue(
+                log().manifests().stream().noneMatch(item -> item.name().equals(needed)), "only the tail has kept it");
+    }
+}
