@@ -2,6 +2,7 @@
 package io.quorate.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -224,7 +225,8 @@ class RestorePointTest {
     }
 
     @Test
-    @DisplayName("can fall back to the receipt before the last, although that is older than the time that is kept")
+    @DisplayName(
+            "can fall back to the receipt before the last, and verifies it, although that is older than the time that is kept")
     void receiptBeforeStall() {
         VirtualNode lone = cluster.node(cluster.create("lone", 1, 1, 0)
                 .value()
@@ -253,6 +255,15 @@ class RestorePointTest {
 
         assertEquals(
                 beforeLastMillis, at(folder(), beforeLastMillis).millis(), "the objects of that time are still there");
+        assertEquals(List.of(), archived.faults());
+
+        ArchivedLog log = logOfLeft();
+        log.only(at -> at.firstIndex() == 1)
+                .packsByFirstIndex(0)
+                .forEach(pack -> archived.bucket.objects.remove(log.shelf().keyOf(pack.name())));
+
+        assertThrows(RecoveryRefusedException.class, () -> at(folder(), beforeLastMillis));
+        assertNotEquals(List.of(), archived.faults());
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
 import java.nio.ByteBuffer;
@@ -52,9 +53,13 @@ public final class Verification {
     private final long keptFromMillis;
 
     private Verification(Folder folder, long nowMillis, Listener listener) {
-        this.keptFromMillis = Math.min(
-                folder.untilMillis(),
-                Math.max(nowMillis, folder.untilMillis()) - folder.last().getKeepMs());
+        this.keptFromMillis = folder.receipts().stream()
+                .skip(Math.max(0, folder.receipts().size() - ArchiveSetup.LAST_RECEIPTS))
+                .mapToLong(Receipt::untilMillis)
+                .reduce(
+                        Math.max(nowMillis, folder.untilMillis())
+                                - folder.last().getKeepMs(),
+                        Math::min);
         this.folder = folder;
         this.listener = listener;
     }
