@@ -30,7 +30,8 @@ final class KnownSeeds {
         String key = mutant.id() + " ";
         Stream<String> others = lines().stream().filter(line -> !line.startsWith(key));
         try {
-            Files.write(FILE, Stream.concat(others, Stream.of(key + seed)).sorted().toList());
+            Files.write(
+                    FILE, Stream.concat(others, Stream.of(key + seed)).sorted().toList());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

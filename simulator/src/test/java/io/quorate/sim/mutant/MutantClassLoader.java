@@ -39,7 +39,9 @@ final class MutantClassLoader extends ClassLoader {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (!name.startsWith("io.quorate.") || moduleOf(name) < firstMutatedModule || name.equals(ActiveMutant.class.getName())) {
+        if (!name.startsWith("io.quorate.")
+                || moduleOf(name) < firstMutatedModule
+                || name.equals(ActiveMutant.class.getName())) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {

@@ -41,8 +41,13 @@ final class MutantCompiler {
 
         StringWriter complaints = new StringWriter();
         ClassFiles classFiles = new ClassFiles(LIBRARIES);
-        List<String> options =
-                List.of("-proc:none", "-nowarn", "-implicit:none", "-XDstringConcat=inline", "-classpath", System.getProperty("java.class.path"));
+        List<String> options = List.of(
+                "-proc:none",
+                "-nowarn",
+                "-implicit:none",
+                "-XDstringConcat=inline",
+                "-classpath",
+                System.getProperty("java.class.path"));
         if (!COMPILER.getTask(complaints, classFiles, null, options, null, units)
                 .call()) {
             throw new IllegalStateException(subject + " does not compile:\n" + complaints);
@@ -51,9 +56,11 @@ final class MutantCompiler {
     }
 
     static synchronized SourceOutline outline(Path path, String text) {
-        JavacTask task = (JavacTask) COMPILER.getTask(null, LIBRARIES, null, List.of("-proc:none"), null, List.of(new Source(path, text)));
+        JavacTask task = (JavacTask)
+                COMPILER.getTask(null, LIBRARIES, null, List.of("-proc:none"), null, List.of(new Source(path, text)));
         try {
-            return new SourceOutline(text, task.parse().iterator().next(), Trees.instance(task).getSourcePositions());
+            return new SourceOutline(
+                    text, task.parse().iterator().next(), Trees.instance(task).getSourcePositions());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -65,14 +65,16 @@ final class MutantHunt {
     }
 
     private LongStream range(long firstSeed, int seeds) {
-        return LongStream.range(firstSeed, firstSeed + (long) seeds * mutant.by().seedFactor());
+        return LongStream.range(
+                firstSeed, firstSeed + (long) seeds * mutant.by().seedFactor());
     }
 
     private Outcome run(LongStream seeds) {
         LongFunction<String> runner = load(mutant.by().className());
         List<String> failures = new ArrayList<>();
         int tried = 0;
-        for (PrimitiveIterator.OfLong next = seeds.iterator(); next.hasNext() && failures.size() < OTHER_FAILURES_MAX; ) {
+        for (PrimitiveIterator.OfLong next = seeds.iterator();
+                next.hasNext() && failures.size() < OTHER_FAILURES_MAX; ) {
             long seed = next.nextLong();
             tried++;
             String failure = runner.apply(seed);

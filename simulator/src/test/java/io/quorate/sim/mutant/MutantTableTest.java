@@ -3,7 +3,6 @@ package io.quorate.sim.mutant;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -59,7 +58,9 @@ class MutantTableTest {
     @DisplayName("is correct: each mutant breaks one of its invariants, and no control breaks any")
     void hunts() throws InterruptedException, ExecutionException {
         String wanted = System.getProperty("mutants");
-        List<Mutant> mutants = wanted.equals("all") ? Mutant.all() : Stream.of(wanted.split(",", -1)).map(Mutant::named).toList();
+        List<Mutant> mutants = wanted.equals("all")
+                ? Mutant.all()
+                : Stream.of(wanted.split(",", -1)).map(Mutant::named).toList();
 
         // Controls run last, because their number of seeds depends on the longest hunt.
         hunt(mutants.stream().filter(mutant -> !mutant.isControl()).toList());
@@ -97,7 +98,8 @@ class MutantTableTest {
         }
         StringJoiner outcomes = new StringJoiner("; ");
         for (int number = 0; number < HUNTS; number++) {
-            MutantHunt.Outcome outcome = number == 0 ? hunt.run(FIRST_SEED, SEEDS) : hunt.search(FIRST_SEED + number * SEEDS_APART, SEEDS);
+            MutantHunt.Outcome outcome =
+                    number == 0 ? hunt.run(FIRST_SEED, SEEDS) : hunt.search(FIRST_SEED + number * SEEDS_APART, SEEDS);
             outcomes.add(judge(mutant, outcome));
             if (!outcome.isFound()) {
                 break;

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the simulator with a few deliberate bugs, and with a tenth of the others: {@code -Dmutants.share=0} to {@code 9}.
@@ -46,11 +45,14 @@ class MutantTest {
         List<Mutant> others = Mutant.all().stream()
                 .filter(mutant -> mutant.isApplicable() && !ALWAYS.contains(mutant.id()))
                 .toList();
-        return IntStream.range(0, others.size()).filter(at -> at % SHARES == share).mapToObj(others::get);
+        return IntStream.range(0, others.size())
+                .filter(at -> at % SHARES == share)
+                .mapToObj(others::get);
     }
 
     static Stream<Mutant> chosen() {
-        return Stream.concat(ALWAYS.stream().map(Mutant::named), share(Integer.parseInt(System.getProperty("mutants.share", "0"))));
+        return Stream.concat(
+                ALWAYS.stream().map(Mutant::named), share(Integer.parseInt(System.getProperty("mutants.share", "0"))));
     }
 
     static Stream<Mutant> bugs() {
@@ -109,16 +111,23 @@ class MutantTest {
     void schemaIsNeutral() throws ReflectiveOperationException {
         Class<?> inSchema = MutantSchema.loaderOf(Mutant.named("M01")).loadClass(Simulation.class.getName());
 
-        assertEquals(Simulation.run(1).toString(), inSchema.getMethod("run", long.class).invoke(null, 1L).toString());
+        assertEquals(
+                Simulation.run(1).toString(),
+                inSchema.getMethod("run", long.class).invoke(null, 1L).toString());
     }
 
     @Test
     @DisplayName("hunts each mutant in exactly one share or always, and rejects an unknown share or id")
     void sharesHaveAll() {
-        Stream<String> shared = IntStream.range(0, SHARES).boxed().flatMap(MutantTest::share).map(Mutant::id);
+        Stream<String> shared =
+                IntStream.range(0, SHARES).boxed().flatMap(MutantTest::share).map(Mutant::id);
 
         assertEquals(
-                Mutant.all().stream().filter(Mutant::isApplicable).map(Mutant::id).sorted().toList(),
+                Mutant.all().stream()
+                        .filter(Mutant::isApplicable)
+                        .map(Mutant::id)
+                        .sorted()
+                        .toList(),
                 Stream.concat(ALWAYS.stream(), shared).sorted().toList());
         assertThrows(IllegalArgumentException.class, () -> share(SHARES));
         assertThrows(IllegalArgumentException.class, () -> Mutant.named("M00"));
@@ -143,9 +152,7 @@ class MutantTest {
     Stream<DynamicTest> everyMutantCompiles() {
         return Mutant.all().stream()
                 .filter(Mutant::isApplicable)
-                .map(mutant -> DynamicTest.dynamicTest(
-                        mutant.toString(),
-                        () -> MutantSchema.loaderOf(mutant)));
+                .map(mutant -> DynamicTest.dynamicTest(mutant.toString(), () -> MutantSchema.loaderOf(mutant)));
     }
 
     @Test
