@@ -7,6 +7,7 @@ import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.restore.Folder;
@@ -26,6 +27,7 @@ import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
+import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.invariant.Invariant;
@@ -69,6 +71,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
     private final LongSupplier latestClock;
     private final SimulatedBucket bucket;
+    private final GivenUp givenUp;
     private final RestoreChecker restores;
     private final ManifestChecker manifests = new ManifestChecker();
 
@@ -112,6 +115,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             Prng prng,
             Sightings sightings,
             Timeline timeline,
+            GivenUp givenUp,
             Consumer<Runnable> judge,
             BooleanSupplier areClocksRight,
             LongSupplier leadMillis,
@@ -123,7 +127,8 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         this.areClocksRight = areClocksRight;
         this.leadMillis = leadMillis;
         this.latestClock = latestClock;
-        this.restores = new RestoreChecker(sightings);
+        this.givenUp = givenUp;
+        this.restores = new RestoreChecker(sightings, givenUp);
         this.bucket = new SimulatedBucket(time, prng.split(), sightings, timeline, this);
     }
 
@@ -190,6 +195,11 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             @Override
             public void onSnapshot(long groupId, EntryId last, Payload state) {
                 appliedIn(groupId).onSnapshot(last, state);
+            }
+
+            @Override
+            public void onLossAccepted(long groupId, LostRecords lost) {
+                givenUp.onAccepted(groupId, lost);
             }
 
             @Override
@@ -480,13 +490,15 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     }
 
     /** The substitute of a lost entry has no stamp if it begins a segment, so a cut may end before it. */
-    private static boolean lacksOnlyLostEntries(GroupCut cut, long neededIndex) {
+    private boolean lacksOnlyLostEntries(GroupCut cut, long neededIndex) {
         if (neededIndex <= cut.lastIndex() || cut.log().reachFrom(cut.lastIndex()) < neededIndex) {
             return false;
         }
         List<LogEntry> lacking = new ArrayList<>();
         cut.log().read(cut.lastIndex() + 1, neededIndex, lacking::add);
-        return lacking.stream().allMatch(entry -> entry.timestampMillis() == 0);
+        LogEntry needed = lacking.get(lacking.size() - 1);
+        return givenUp.has(cut.name().groupId(), needed.baseOffset(), needed.nextOffset())
+                && lacking.stream().allMatch(entry -> entry.timestampMillis() == 0);
     }
 
     private static void checkNothingLater(GroupName name, TrueLog log, long atMillis) {

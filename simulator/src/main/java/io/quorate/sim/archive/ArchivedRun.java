@@ -6,6 +6,7 @@ import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.machine.MachineDisk;
 import io.quorate.sim.machine.SimulatedBucket;
@@ -74,6 +75,7 @@ public final class ArchivedRun implements Workload.Addition {
                 prng.split(),
                 clients.sightings(),
                 timeline,
+                new GivenUp(),
                 clients.verdict()::judge,
                 () -> areRight(nodes),
                 () -> leadMillis(nodes),

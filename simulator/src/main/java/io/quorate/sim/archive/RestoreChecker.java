@@ -13,6 +13,7 @@ import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
+import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.check.TableOracle;
 import io.quorate.sim.check.TableOracle.Written;
 import io.quorate.sim.coverage.RareState;
@@ -34,9 +35,11 @@ final class RestoreChecker {
     private final Set<String> checked = new TreeSet<>();
 
     private final Sightings sightings;
+    private final GivenUp givenUp;
 
-    RestoreChecker(Sightings sightings) {
+    RestoreChecker(Sightings sightings, GivenUp givenUp) {
         this.sightings = sightings;
+        this.givenUp = givenUp;
     }
 
     /** Returns the history that the cut gives its group. */
@@ -61,7 +64,7 @@ final class RestoreChecker {
         for (LogEntry entry : tail) {
             LogEntry original = log.at(entry.index());
             require(
-                    entry.equals(original) || standsFor(entry, original) || standsFor(original, entry),
+                    matches(cut.name().groupId(), entry, original),
                     Invariant.ARCHIVE_HAS_THE_HISTORY,
                     "the archive of %s has %s in place of %s",
                     cut.name(),
@@ -81,11 +84,20 @@ final class RestoreChecker {
         return log;
     }
 
+    /** A replica may apply an entry before the loss and archive its substitute, or the other way round. */
+    boolean matches(long groupId, LogEntry archived, LogEntry applied) {
+        return archived.equals(applied)
+                || standsFor(groupId, archived, applied)
+                || standsFor(groupId, applied, archived);
+    }
+
     /** An accepted loss leaves nothing of a command. It guesses the term, and has no stamp at the start of a segment. */
-    private static boolean standsFor(LogEntry substitute, LogEntry lost) {
-        return LossMarker.isOne(substitute)
-                || (substitute.type() == EntryType.NO_OP
-                        && (substitute.timestampMillis() > 0 || substitute.id().equals(lost.id())));
+    private boolean standsFor(long groupId, LogEntry substitute, LogEntry lost) {
+        return givenUp.has(groupId, substitute.baseOffset(), substitute.nextOffset())
+                && (LossMarker.isOne(substitute)
+                        || (substitute.type() == EntryType.NO_OP
+                                && (substitute.timestampMillis() > 0
+                                        || substitute.id().equals(lost.id()))));
     }
 
     /** @param log ends with the base's last entry */
@@ -109,6 +121,12 @@ final class RestoreChecker {
                 next = base.read(next.get(next.size() - 1).nextOffset(), Integer.MAX_VALUE)) {
             next.forEach(batch -> recordsOf(batch, lost).forEach(record -> stored.put(record.offset(), record)));
         }
+        require(
+                lost.stream().allMatch(offset -> givenUp.has(cut.name().groupId(), offset, offset + 1L)),
+                Invariant.ARCHIVE_HAS_THE_HISTORY,
+                "the base %s of %s has markers for records whose loss nobody has accepted",
+                cut.manifest().name(),
+                cut.name());
         List<Written> written = log.batches().stream()
                 .filter(batch -> batch.baseOffset() < manifest.floor() && batch.nextOffset() > manifest.startOffset())
                 .flatMap(batch -> recordsOf(batch, lost).stream())

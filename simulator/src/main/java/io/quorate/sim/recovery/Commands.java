@@ -200,6 +200,7 @@ final class Commands {
                 .filter(node -> !node.hasDirectory())
                 .map(UncheckedNode::id)
                 .collect(Collectors.toCollection(TreeSet::new));
+        cluster.givenUp.onAsked(partition.groupId());
         this.<LostRecords>send(
                 "accept the loss of " + partition,
                 RareState.OPERATOR_ACCEPTED_LOSS,

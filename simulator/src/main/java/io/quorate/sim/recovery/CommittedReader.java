@@ -26,7 +26,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Reads the committed records of one partition. Where an operator may have accepted a loss, it may get any record. */
@@ -35,7 +37,7 @@ final class CommittedReader {
     private static final ReadSpec.From START = new ReadSpec.From.Earliest();
 
     /** @param next where the reader goes on */
-    private record Read(List<StoredBatch> batches, ReadSpec.From next, Marks marks) {}
+    record Read(List<StoredBatch> batches, ReadSpec.From next, Marks marks) {}
 
     private final UncheckedCluster cluster;
     private final PartitionClients clients;
@@ -109,7 +111,7 @@ final class CommittedReader {
     private void checkCommitted(StoredBatch batch) {
         WrittenTransaction transaction = transactions.get(batch.payload());
         Violation.require(
-                transaction == null || transaction.isCommitAsked || history.isDamaged(),
+                transaction == null || transaction.isCommitAsked || mayHaveLoss(),
                 Invariant.ONLY_COMMITTED_IS_READ,
                 "a committed reader of %s gets offset %d, but nobody has asked to commit %s",
                 clients.partition(),
@@ -130,24 +132,10 @@ final class CommittedReader {
 
     /** Checks what each replica serves and what the reader is told, lets it start again, and returns the records. */
     Set<Payload> check(List<UncheckedNode> holders) {
-        SortedMap<Long, Payload> promised = history.promised();
-        List<Read> logs = holders.stream().map(this::readAll).toList();
-        Set<Payload> first = lastingOf(logs.get(0).batches());
-        for (Read log : history.isDamaged() ? List.<Read>of() : logs) {
-            history.checkKept(promised, log.batches(), log.marks().horizon());
-            Violation.require(
-                    // The reads follow each other, and a late append may commit between them.
-                    lastingOf(log.batches().stream()
-                                    .filter(batch -> batch.baseOffset()
-                                            < logs.get(0).marks().highWatermark())
-                                    .toList())
-                            .equals(first),
-                    Invariant.ALL_OR_NONE,
-                    "the replicas of %s serve different committed records",
-                    clients.partition());
-        }
-        checkPosition(first);
-        Result<Read> again = ask(holders, logs.get(0).next());
+        Read log = readAlike(holders.size(), at -> readAll(holders.get(at)));
+        Set<Payload> records = lastingOf(log.batches());
+        checkPosition(records);
+        Result<Read> again = ask(holders, log.next());
         Violation.require(
                 !again.isRefusedAs(Reason.HISTORY_CHANGED),
                 Invariant.READER_IS_WARNED,
@@ -156,7 +144,47 @@ final class CommittedReader {
                 again);
         seen.clear();
         position = START;
-        return first;
+        return records;
+    }
+
+    /**
+     * Reads the replicas in turns, until all have served the same. A late append may commit between two reads, but then every
+     * replica must serve it.
+     */
+    Read readAlike(int replicas, IntFunction<Read> readAt) {
+        if (mayHaveLoss()) {
+            return IntStream.range(0, replicas).mapToObj(readAt).toList().get(0);
+        }
+        SortedMap<Long, Payload> promised = history.promised();
+        Read agreed = readAt.apply(0);
+        history.checkKept(promised, agreed.batches(), agreed.marks().horizon());
+        int alike = 1;
+        for (int turn = 1; alike < replicas; turn++) {
+            Read log = readAt.apply(turn % replicas);
+            history.checkKept(promised, log.batches(), log.marks().horizon());
+            Set<Payload> expected = lastingOf(agreed.batches());
+            long end = agreed.marks().highWatermark();
+            Violation.require(
+                    lastingOf(log.batches().stream()
+                                    .filter(batch -> batch.baseOffset() < end)
+                                    .toList())
+                            .equals(expected),
+                    Invariant.ALL_OR_NONE,
+                    "the replicas of %s serve different committed records",
+                    clients.partition());
+            if (lastingOf(log.batches()).equals(expected)) {
+                alike++;
+            } else {
+                agreed = log;
+                alike = 1;
+            }
+        }
+        return agreed;
+    }
+
+    /** A loss can take the marker that begins or ends a transaction. */
+    boolean mayHaveLoss() {
+        return cluster.givenUp.mayHaveAnyOf(clients.partition().groupId());
     }
 
     private Set<Payload> lastingOf(List<StoredBatch> batches) {
@@ -181,7 +209,7 @@ final class CommittedReader {
         long goesOnAt = resumed instanceof Result.Refused<Read> refused && resumed.isRefusedAs(Reason.HISTORY_CHANGED)
                 ? Long.parseLong(refused.refusal().metadata().getOrDefault("next_offset", ""))
                 : Long.MAX_VALUE;
-        for (StoredBatch batch : history.isDamaged() ? List.<StoredBatch>of() : seen) {
+        for (StoredBatch batch : mayHaveLoss() ? List.<StoredBatch>of() : seen) {
             if (!lasts(batch) || kept.contains(batch.payload())) {
                 continue;
             }

@@ -113,6 +113,7 @@ final class Faults {
             if (cluster.rot(node.disk(), victim.partition().groupId(), new Prng(place))) {
                 cluster.note(node.id(), "! " + victim.partition() + " rots");
                 victim.history().onDamage();
+                cluster.givenUp.onDamaged(victim.partition().groupId());
             }
         }
     }

@@ -8,6 +8,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.log.Payload;
+import io.quorate.sim.check.TableOracle;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ final class GroupReader {
     private final Set<Payload> processed = new LinkedHashSet<>();
 
     /** The offsets that a read has passed, because they were trimmed or compacted. */
-    private record Hole(long from, StoredBatch next) {}
+    private record Hole(long from, StoredBatch next, int life) {}
 
     private final List<Hole> holes = new ArrayList<>();
 
@@ -63,11 +64,11 @@ final class GroupReader {
                 }));
     }
 
-    private void process(ReadSpec.From from, List<StoredBatch> entries) {
+    void process(ReadSpec.From from, List<StoredBatch> entries) {
         long position = from instanceof ReadSpec.From.Offset at ? at.offset() : 0;
         for (StoredBatch entry : entries) {
             if (entry.baseOffset() > position && (position == 0 || clients.isCompacted())) {
-                holes.add(new Hole(position, entry));
+                holes.add(new Hole(position, entry, clients.history().life()));
             }
             processed.add(entry.payload());
             position = entry.nextOffset();
@@ -112,13 +113,24 @@ final class GroupReader {
     }
 
     /** A restore brings back a record if it loses the trim, or the record that replaced it. The group has passed it rightly. */
-    private boolean wasGone(StoredBatch batch) {
+    private boolean wasGone(StoredBatch batch, List<StoredBatch> log) {
         return holes.stream()
-                .filter(hole -> hole.from() == 0
-                        || KeyedRecords.sharedKeyOf(batch.payload()).isPresent())
-                .anyMatch(hole -> hole.from() <= batch.baseOffset()
+                .filter(hole -> hole.from() <= batch.baseOffset()
                         && batch.baseOffset() < hole.next().baseOffset()
-                        && batch.generation() <= hole.next().generation());
+                        && batch.generation() <= hole.next().generation())
+                .anyMatch(hole -> (hole.from() == 0
+                                && batch.baseOffset() < clients.history().trimmedBelow())
+                        || (KeyedRecords.sharedKeyOf(batch.payload()).isPresent()
+                                && !wasLatestValue(batch, hole, log)));
+    }
+
+    /** Whether no replica could drop the record when the group passed it. After a break or a loss, the log does not tell. */
+    private boolean wasLatestValue(StoredBatch batch, Hole hole, List<StoredBatch> log) {
+        return hole.life() == clients.history().life()
+                && !cluster.givenUp.mayHaveAnyOf(clients.partition().groupId())
+                && !transactions.hasWritten(batch.payload())
+                && !TableOracle.recordsOf(batch).get(0).isTombstone()
+                && !KeyedRecords.mayBeGone(batch.baseOffset(), batch.payload(), log, 0);
     }
 
     /** @param log read after the offset was fetched */
@@ -128,7 +140,7 @@ final class GroupReader {
                     entry.baseOffset() >= committed
                             || processed.contains(entry.payload())
                             || KeyedRecords.isLoss(entry)
-                            || wasGone(entry),
+                            || wasGone(entry, log),
                     Invariant.EVERY_RECORD_IS_CONSUMED,
                     "the group of %s has the offset %d, but has not processed the record at %d",
                     clients.partition(),

@@ -9,9 +9,13 @@ import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.check.TableOracle;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.time.NodeClock;
 import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordCursor;
 import io.quorate.wire.RecordHeader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -72,9 +76,18 @@ final class KeyedRecords {
         return sharedKeyOf(batch).filter(key -> !key.startsWith(OWN_KEY)).isPresent();
     }
 
-    /** A pack may cut the marker of a large loss into pieces. No other batch of these runs has several records. */
+    /** A pack may cut the marker of a large loss into pieces, which keep only its header. */
     static boolean isLoss(StoredBatch batch) {
-        return batch.recordCount() > 1 || LossMarker.isOne(batch);
+        if (batch.recordCount() == 1) {
+            return LossMarker.isOne(batch);
+        }
+        try {
+            RecordCursor first = batch.open().cursor();
+            return first.next()
+                    && first.headers().stream().anyMatch(header -> header.name().equals("quorate.lost"));
+        } catch (InvalidBatchException invalid) {
+            throw new Violation(Invariant.READS_ARE_COMMITTED_PREFIX, batch + " cannot be decoded", invalid);
+        }
     }
 
     /** Empty if no other record has the key of this batch. */

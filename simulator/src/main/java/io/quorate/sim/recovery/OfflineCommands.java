@@ -233,6 +233,12 @@ final class OfflineCommands {
             cluster.note(0, "! n" + node.id() + " loses its journal: " + report);
         }
         faults.onLost(node);
+        for (long groupId : voters.partitions()) {
+            cluster.givenUp.onDamaged(groupId);
+            if (voters.hasBeenOnlyVoter(node, groupId)) {
+                cluster.givenUp.onAcceptedOffline(groupId);
+            }
+        }
         for (PartitionClients partition : clients.present()) {
             partition.history().onDamage();
             if (voters.hasBeenOnlyVoter(node, partition.partition().groupId())) {
@@ -318,6 +324,7 @@ final class OfflineCommands {
         });
         cluster.sightings.met(hasRecovered() ? RareState.RECOVERED_AGAIN : RareState.RECOVERED);
         beforeRecoveries.add(now);
+        cluster.givenUp.onRecovery();
         onNewLife.run();
         faults.resetLost(Set.of());
         clients.goBackTo(from.promises());

@@ -41,6 +41,7 @@ final class OperatorArchive {
                 cluster.prng.split(),
                 cluster.sightings,
                 timeline,
+                cluster.givenUp,
                 this::judge,
                 () -> true,
                 () -> 0,

@@ -302,7 +302,7 @@ public final class OperatorRun {
         while (!health.isHealthySince(settledSince + (cluster.mayRot ? SCRUBBED_WITHIN_MILLIS : 0))) {
             long millis = cluster.time.nowMillis() - since;
             Violation.require(
-                    millis < WHOLE_WITHIN_MILLIS + (compacts ? COPIED_WITHIN_MILLIS : 0),
+                    millis < WHOLE_WITHIN_MILLIS + (mayHavePackedLoss() ? COPIED_WITHIN_MILLIS : 0),
                     Invariant.CONVERGENCE,
                     "the faults have ended, but %s; the status is %s",
                     whyUnsettled().orElse("nothing moves"),
@@ -327,6 +327,12 @@ public final class OperatorRun {
         voters.onWhole(List.copyOf(health.wantedVoters().keySet()));
         clients.check();
         archive.ifPresent(OperatorArchive::awaitReceipt);
+    }
+
+    private boolean mayHavePackedLoss() {
+        return clients.present().stream()
+                .anyMatch(each -> each.isCompacted()
+                        && cluster.givenUp.mayHaveAnyOf(each.partition().groupId()));
     }
 
     /** Starts, readmits and undrains the members, and switches off the other machines. */

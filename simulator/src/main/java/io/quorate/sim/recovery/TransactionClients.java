@@ -92,6 +92,10 @@ final class TransactionClients {
         return writers.stream().anyMatch(writer -> writer.stage(group, offset));
     }
 
+    boolean hasWritten(Payload batch) {
+        return byRecord.containsKey(batch);
+    }
+
     void onFetched(OffsetApi.Offset offset) {
         WrittenTransaction transaction = byLabel.get(offset.text());
         if (transaction != null) {
@@ -123,7 +127,9 @@ final class TransactionClients {
         for (WrittenTransaction.Part part : transaction.parts) {
             PartitionHistory history = part.target.history();
             Set<Payload> records = visible.get(part.target.partition());
-            if (records == null || history.isDamaged() || !readerOf(part.target).lasts(part.offset, part.batch)) {
+            if (records == null
+                    || readerOf(part.target).mayHaveLoss()
+                    || !readerOf(part.target).lasts(part.offset, part.batch)) {
                 continue;
             }
             if (part.isBeforeRestore()) {

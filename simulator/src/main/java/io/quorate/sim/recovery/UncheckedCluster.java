@@ -12,6 +12,7 @@ import io.quorate.node.replication.hosting.ReplicaFacts;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
+import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -48,6 +49,7 @@ final class UncheckedCluster {
     final TraceHash trace = new TraceHash();
     final VirtualTime time = new VirtualTime(trace);
     final Sightings sightings = new Sightings();
+    final GivenUp givenUp = new GivenUp();
     final SimulatedNetwork network;
 
     /** By id. The founders come first. */

@@ -2,6 +2,7 @@
 package io.quorate.sim.recovery;
 
 import io.quorate.node.api.LostRecords;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.Membership;
@@ -117,6 +118,15 @@ final class VoterChecker implements ReplicaObserver {
                                 >= voters.nodes().size())
                 .map(Electorate::groupId)
                 .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** The ids of all groups but the registry. */
+    List<Long> partitions() {
+        return electorates.stream()
+                .map(Electorate::groupId)
+                .filter(groupId -> groupId != GroupName.METADATA.groupId())
+                .distinct()
+                .toList();
     }
 
     boolean hasBeenOnlyVoter(UncheckedNode node, long groupId) {

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.check;
+
+import io.quorate.node.api.LostRecords;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Knows where an operator has given up entries, in any life. Damage alone excuses nothing, because a repair is exact. */
+public final class GivenUp {
+    private final Set<Long> damaged = new TreeSet<>();
+    private final Set<Long> asked = new TreeSet<>();
+
+    /** By group id. */
+    private final Map<Long, List<LostRecords>> losses = new TreeMap<>();
+
+    /** A copy of the group's log has rotted, or has lost its journal. */
+    public void onDamaged(long groupId) {
+        damaged.add(groupId);
+    }
+
+    /** The operator has sent {@code accept-loss}, and may get no answer. */
+    public void onAsked(long groupId) {
+        if (damaged.contains(groupId)) {
+            asked.add(groupId);
+        }
+    }
+
+    public void onAccepted(long groupId, LostRecords lost) {
+        losses.computeIfAbsent(groupId, first -> new ArrayList<>()).add(lost);
+    }
+
+    /** A command on a stopped node has given up the group's damage. No observer hears of its offsets. */
+    public void onAcceptedOffline(long groupId) {
+        onAccepted(groupId, new LostRecords(0, Long.MAX_VALUE));
+    }
+
+    /** A recovery goes on with a damaged log if no survivor has a better one. */
+    public void onRecovery() {
+        damaged.forEach(this::onAcceptedOffline);
+    }
+
+    public boolean mayHaveAnyOf(long groupId) {
+        return asked.contains(groupId) || losses.containsKey(groupId);
+    }
+
+    /** Whether one loss has all these offsets. They are equal for an entry without records. */
+    public boolean has(long groupId, long baseOffset, long nextOffset) {
+        return losses.getOrDefault(groupId, List.of()).stream()
+                .anyMatch(lost -> lost.firstOffset() <= baseOffset && nextOffset <= lost.nextOffset());
+    }
+}

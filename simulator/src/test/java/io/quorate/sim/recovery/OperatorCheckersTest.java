@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.recovery;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.LostEntry;
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.Payload;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.scenario.SimulationOptions;
+import io.quorate.sim.time.Timeline;
+import io.quorate.wire.RecordBatchBuilder;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("The checkers of an operator's run")
+class OperatorCheckersTest {
+    private static final long GROUP = 4;
+
+    private final UncheckedCluster cluster = new UncheckedCluster(
+            new Prng(2), SimulationOptions.draw(new Prng(1), Set.of()), 3, 3, false, new Timeline(false));
+    private final PartitionClients clients =
+            new PartitionClients(new TopicPartition(KeyedRecords.topic(0), 0, GROUP), new Prng(3));
+    private final GroupReader group =
+            new GroupReader(cluster, clients, new TransactionClients(cluster, false, List::of));
+
+    private static StoredBatch batch(long offset, String... keys) {
+        RecordBatchBuilder builder = new RecordBatchBuilder(256);
+        for (String key : keys) {
+            builder.append(1, key.getBytes(UTF_8), ("at " + offset).getBytes(UTF_8));
+        }
+        return new StoredBatch(offset, offset + keys.length, keys.length, 1, 1, Payload.wrap(builder.build(0, 0, 0)));
+    }
+
+    /** Three replicas give these answers in turns. A letter is a record, and a dash a hidden one. Returns the last end. */
+    private long compare(String answers) {
+        Iterator<String> next = List.of(answers.split(" ")).iterator();
+        return new CommittedReader(cluster, clients, Map.of())
+                .readAlike(3, replica -> readOf(next.next()))
+                .marks()
+                .highWatermark();
+    }
+
+    private static CommittedReader.Read readOf(String records) {
+        List<StoredBatch> batches = IntStream.range(0, records.length())
+                .filter(at -> records.charAt(at) != '-')
+                .mapToObj(at -> batch(at, records.substring(at, at + 1)))
+                .toList();
+        return new CommittedReader.Read(batches, new ReadSpec.From.Latest(), new Marks(0, records.length(), 1, 1));
+    }
+
+    private static void assertBreaks(Invariant invariant, Executable check) {
+        assertEquals(invariant, assertThrows(Violation.class, check).invariant());
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @ValueSource(strings = {"abc abc abc", "ab abc abc abc", "a ab abc abc abc"})
+    @DisplayName("let an append commit between the reads of two replicas:")
+    void lateAppend(String answers) {
+        assertEquals(3, compare(answers));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @ValueSource(strings = {"ab ab abc ab", "ab abc ab", "ab abc abd", "ab abc abc ab-", "a- ab ab"})
+    @DisplayName("find replicas that serve different committed records, also beyond the end of the first read:")
+    void differentReplicas(String answers) {
+        assertBreaks(Invariant.ALL_OR_NONE, () -> compare(answers));
+    }
+
+    @Test
+    @DisplayName("compare the replicas of a damaged partition until the operator accepts a loss")
+    void damageAlone() {
+        cluster.givenUp.onAsked(GROUP);
+        clients.history().onDamage();
+        cluster.givenUp.onDamaged(GROUP);
+        assertBreaks(Invariant.ALL_OR_NONE, () -> compare("ab a- ab"));
+
+        cluster.givenUp.onAsked(GROUP);
+
+        assertEquals(2, compare("ab a- ab"));
+    }
+
+    @Test
+    @DisplayName("let a group begin after a record only if a trim has covered it")
+    void skippedStart() {
+        List<StoredBatch> log = List.of(batch(0, "a"), batch(1, "b"), batch(2, "c"));
+        group.process(new ReadSpec.From.Earliest(), log.subList(2, 3));
+        clients.history().onTrimAsked(1);
+        assertBreaks(Invariant.EVERY_RECORD_IS_CONSUMED, () -> group.check(3, log));
+
+        clients.history().onTrimAsked(2);
+
+        group.check(3, log);
+    }
+
+    @Test
+    @DisplayName("let a group pass the latest value of a key only if a break may have taken its successor")
+    void skippedValue() {
+        List<StoredBatch> log = List.of(batch(0, "a"), batch(1, "key-1"), batch(2, "c"));
+        clients.history().onAcknowledged(1, 1, log.get(1).payload());
+        group.process(new ReadSpec.From.Earliest(), List.of(log.get(0), log.get(2)));
+        assertBreaks(Invariant.EVERY_RECORD_IS_CONSUMED, () -> group.check(3, log));
+
+        clients.history().goBackTo(clients.history().promised());
+
+        group.check(3, log);
+    }
+
+    @Test
+    @DisplayName("know a loss marker by its header, and not by its number of records")
+    void markers() {
+        LostEntry lost = new LostEntry(new EntryId(1, 1), EntryType.RECORDS, 0, 2, 1);
+
+        assertTrue(KeyedRecords.isLoss(PartitionLog.batchOf(LossMarker.inPlaceOf(lost))));
+        assertFalse(KeyedRecords.isLoss(batch(0, "a", "b")));
+    }
+}
