@@ -43,6 +43,8 @@ enum Harness {
     CROWD(SeedRun.Crowd.class, Invariant.values()),
     /** A team that takes all that it can get, beside a modest one. */
     TEAMS(SeedRun.Teams.class, Invariant.values()),
+    /** A move to a node with a full disk. */
+    MOVE(SeedRun.Move.class, Invariant.values()),
 
     /** Only Raft cores, with disks in memory. This runs hundreds of times as many schedules in the same time. */
     CORE(RandomScheduleRun.class, ProtocolProperty.values()),

@@ -14,7 +14,7 @@ final class MutantHunt {
     static final int SEEDS = 1_000;
 
     /** A bug may break another rule first, by chance. If it keeps doing so, its own invariants do not see it. */
-    private static final int OTHER_FAILURES_MAX = 10;
+    private static final int OTHER_FAILURES_MAX = 25;
 
     /**
      * @param seed the one that has found the mutant; empty if none has

@@ -5,6 +5,7 @@ import io.quorate.sim.PlotRun;
 import io.quorate.sim.fault.ElectionStorm;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.recovery.GreedyTeam;
+import io.quorate.sim.recovery.MoveToSickNode;
 import io.quorate.sim.recovery.OperatorRun;
 import io.quorate.sim.recovery.ProducerCrowd;
 import io.quorate.sim.run.Simulation;
@@ -165,6 +166,14 @@ public final class SeedRun implements LongFunction<String> {
         @Override
         public String apply(long seed) {
             return outcomeOf(() -> GreedyTeam.run(seed));
+        }
+    }
+
+    /** Runs a {@link MoveToSickNode}. */
+    public static final class Move implements LongFunction<String> {
+        @Override
+        public String apply(long seed) {
+            return outcomeOf(() -> MoveToSickNode.run(seed));
         }
     }
 

@@ -127,6 +127,13 @@ class OperatorCheckersTest {
         group.check(3, log);
     }
 
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = {1, 2, 3})
+    @DisplayName("find nothing wrong with a move that waits for a full disk")
+    void moveWaits(long seed) {
+        MoveToSickNode.run(seed);
+    }
+
     @Test
     @DisplayName("know a loss marker by its header, and not by its number of records")
     void markers() {
