@@ -20,10 +20,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The nodes run in a JVM of their own, in which the test takes the direct memory itself. */
+@Tag("sockets")
 @DisplayName("When direct memory runs out")
 class NoDirectMemoryTest {
     private static final List<ByteBuffer> TAKEN = new ArrayList<>();

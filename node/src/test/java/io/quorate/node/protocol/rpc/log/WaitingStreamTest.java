@@ -30,10 +30,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The node commits nothing, and its clock stands still. So the congestion window stays full after eight batches. */
+@Tag("sockets")
 @DisplayName("A stream of gRPC that waits for the congestion window")
 @Timeout(120)
 class WaitingStreamTest {
