@@ -29,7 +29,7 @@ final class Copies {
                     (Copy copy) -> Math.max(lastTermOf(copy.log()), copy.log().getEndTerm()))
             .thenComparingLong(copy -> copy.log().getEndTerm() == 0
                     ? copy.log().getLastIndex()
-                    : copy.log().getEndIndex())
+                    : copy.log().getEndIndex() - copy.log().getDamagedEntries())
             .thenComparing(NEWER);
 
     /** @param trusted whether the directory has all that its node has acknowledged */
@@ -96,17 +96,18 @@ final class Copies {
 
     /**
      * The log to go on from; empty if all logs are. A damaged one competes against intact ones with its entries before
-     * the damage, and against damaged ones with all that it keeps.
+     * the damage, and against damaged ones with all that it keeps, if that is known of each.
      */
     Optional<Copy> best() {
         if (isComplete()) {
             return newestIntact();
         }
-        return all.stream()
-                .filter(copy -> copy.log().getLastIndex() > 0 || !copy.isIntact())
-                .max(NEWER)
-                .filter(Copy::isIntact)
-                .or(() -> all.stream().filter(copy -> !copy.isIntact()).max(KEEPS_MORE));
+        Optional<Copy> intact = newestIntact().filter(copy -> copy.log().getLastIndex() > 0);
+        List<Copy> damagedAhead = all.stream()
+                .filter(copy -> !copy.isIntact() && (intact.isEmpty() || NEWER.compare(copy, intact.get()) > 0))
+                .toList();
+        boolean areCounted = damagedAhead.stream().allMatch(copy -> copy.log().hasDamagedEntries());
+        return damagedAhead.stream().max(areCounted ? KEEPS_MORE : NEWER).or(() -> intact);
     }
 
     /**

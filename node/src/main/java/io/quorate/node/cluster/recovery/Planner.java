@@ -193,6 +193,9 @@ final class Planner {
                 .setNextOffset(copy.log().getNextOffset())
                 .setSetAsideNumber(copy.log().getSetAsideNumber())
                 .setDamaged(!copy.isIntact()));
+        copies.best()
+                .filter(copy -> copy.log().hasDamagedEntries())
+                .ifPresent(copy -> group.setDamagedEntries(copy.log().getDamagedEntries()));
         return group;
     }
 

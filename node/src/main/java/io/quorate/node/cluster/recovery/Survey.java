@@ -86,6 +86,7 @@ final class Survey {
                 .clearCommittedOffset()
                 .clearEndTerm()
                 .clearEndIndex()
+                .clearDamagedEntries()
                 .setDamage(log.getDamage().isEmpty() ? "" : "damaged"));
         try {
             return ByteString.copyFrom(
@@ -252,10 +253,10 @@ final class Survey {
     private static void reportEnd(TermStarts terms, long end, List<LostEntry> lost, SurveyedLog.Builder log) {
         long index = Math.min(end, terms.lastIndex());
         if (terms.knows(index)) {
-            long damaged =
-                    lost.stream().filter(entry -> entry.id().index() <= index).count();
-            log.setEndIndex(index - damaged).setEndTerm(terms.termAt(index));
+            log.setEndIndex(index).setEndTerm(terms.termAt(index));
         }
+        log.setDamagedEntries(
+                lost.stream().filter(entry -> entry.id().index() <= index).count());
     }
 
     /** A restore can go on from older copies. A log shows that it has not only by an entry from after the break. */
@@ -306,6 +307,9 @@ final class Survey {
                     .setNextOffset(planned.getNextOffset());
         }
         log.setEndTerm(planned.getEndTerm()).setEndIndex(planned.getEndIndex());
+        if (planned.hasDamagedEntries()) {
+            log.setDamagedEntries(planned.getDamagedEntries());
+        }
         log.setCommittedOffset(Math.min(planned.getSafeOffset(), log.getNextOffset()));
         if (planned.getDamaged() && log.getDamage().isEmpty()) {
             log.setDamage("an earlier plan has replaced damaged entries by empty ones");

@@ -6,11 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.quorate.internal.v1.SurveyedLog;
 import io.quorate.node.api.Breaks;
 import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-@DisplayName("The logs of two survivors of five")
+@DisplayName("The logs of a few survivors of five")
 class CopiesTest {
     private static Copies.Copy copy(int node, long term, long lastTerm, long records, long committed) {
         return new Copies.Copy(
@@ -49,6 +52,34 @@ class CopiesTest {
         Copies copies = Copies.of(List.of(voter, new Copies.Copy(new NodeId(4), marked, false)), List.of(1, 2, 3));
 
         assertEquals(voter, copies.best().orElseThrow());
+    }
+
+    /** A log is "LAST" if it is intact. A damaged one is "LAST END DAMAGED", with "pack" or "?" for an unknown number. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "the damaged one that keeps most, 9 1600 491 | 999 1001 1, 1",
+        "not one whose damage an intact log covers, 9 1600 491 | 999 1001 1 | 990, 2",
+        "not a short one in place of one with a damaged pack, 1000 5000 pack | 499 1100 1, 1",
+        "the latest damage if an older release has not counted, 9 1000 ? | 949 1000 1, 2",
+        "an intact one that reaches into all damage, 9 1600 1 | 20 1600 1 | 21, 3"
+    })
+    @DisplayName("go on from:")
+    void damaged(String rule, String logs, int best) {
+        List<Copies.Copy> all = new ArrayList<>();
+        for (String text : logs.split(" \\| ")) {
+            String[] words = text.split(" ");
+            SurveyedLog.Builder log = copy(1, 1, 1, Long.parseLong(words[0]), 0).log().toBuilder();
+            if (words.length > 1) {
+                log.setDamage("rot").setEndTerm(words[2].equals("pack") ? 0 : 1).setEndIndex(Long.parseLong(words[1]));
+                if (words[2].matches("[0-9]+")) {
+                    log.setDamagedEntries(Long.parseLong(words[2]));
+                }
+            }
+            all.add(new Copies.Copy(new NodeId(all.size() + 1), log.build(), true));
+        }
+
+        assertEquals(
+                all.get(best - 1), Copies.of(all, List.of(1, 2, 3, 4, 5)).best().orElseThrow());
     }
 
     @Test
