@@ -26,7 +26,7 @@ final class SourceOutline {
      * @param owner the names of the classes around it
      * @param body empty unless it has a body that may stand in a branch of an {@code if}
      */
-    record Member(String owner, String name, boolean isPrivate, Span whole, Optional<Span> body) {}
+    record Member(String owner, String name, boolean cannotOverride, Span whole, Optional<Span> body) {}
 
     final String text;
 
@@ -58,17 +58,18 @@ final class SourceOutline {
                     .filter(span -> !CALLS_CONSTRUCTOR.matcher(textOf(span)).find());
             members.put(
                     owner + name + method.getParameters(),
-                    new Member(owner, name, isPrivate(method.getModifiers()), spanOf(method), body));
+                    new Member(owner, name, cannotOverride(method.getModifiers()), spanOf(method), body));
         } else if (tree instanceof VariableTree field) {
             String name = field.getName().toString();
             members.put(
                     owner + name,
-                    new Member(owner, name, isPrivate(field.getModifiers()), spanOf(field), Optional.empty()));
+                    new Member(owner, name, cannotOverride(field.getModifiers()), spanOf(field), Optional.empty()));
         }
     }
 
-    private static boolean isPrivate(ModifiersTree modifiers) {
-        return modifiers.getFlags().contains(Modifier.PRIVATE);
+    private static boolean cannotOverride(ModifiersTree modifiers) {
+        return modifiers.getFlags().contains(Modifier.PRIVATE)
+                || modifiers.getFlags().contains(Modifier.STATIC);
     }
 
     private Span spanOf(Tree tree) {
@@ -79,10 +80,10 @@ final class SourceOutline {
         return text.substring(span.start(), span.end());
     }
 
-    /** The private members with a new name. The original code cannot use them. */
+    /** The private or static members with a new name. The original code cannot use them. */
     List<Member> addedTo(SourceOutline original) {
         return members.values().stream()
-                .filter(member -> member.isPrivate()
+                .filter(member -> member.cannotOverride()
                         && original.members.values().stream()
                                 .noneMatch(known -> known.name().equals(member.name())))
                 .toList();
