@@ -3,9 +3,9 @@ package io.quorate.sim.mutant;
 
 import java.util.function.Supplier;
 
-/** Tells the code of a {@link MutantSchema} which mutant the present thread runs. A simulated run has only one thread. */
+/** Tells the code of a {@link MutantSchema} which mutant the present thread runs. A thread that a run starts inherits it. */
 public final class ActiveMutant {
-    private static final ThreadLocal<String> ID = new ThreadLocal<>();
+    private static final ThreadLocal<String> ID = new InheritableThreadLocal<>();
 
     private ActiveMutant() {}
 
