@@ -241,13 +241,15 @@ class ChangedHistoryTest {
         append(2, "saved");
         List<SimulatedDisk> backup = backUp();
         restore(backup);
-        for (int election = 0; election < 4; election++) {
+        // A break takes its generation from the clock, so the elections must outnumber the seconds.
+        for (int election = 0; election < 16; election++) {
             changeLeader();
         }
         Offset lost = append(2, "lost");
         restore(backup);
-        append(5, "new");
+        Offset newest = append(5, "new");
 
+        assertTrue(lost.lastGeneration() > newest.lastGeneration(), () -> lost + " is not newer than " + newest);
         assertEquals("HISTORY_CHANGED 2", outcome(cluster.leader(orders), lost, Freshness.of(ReadConsistency.LEADER)));
     }
 
