@@ -29,9 +29,11 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The partitions are written straight into one node's registry. They are on nodes that do not run, and have no logs. */
+@Tag("tables")
 @DisplayName("A node whose registry has 15,000 partitions")
 class LargeRegistryTest {
     private static final int PARTITIONS = 15_000;

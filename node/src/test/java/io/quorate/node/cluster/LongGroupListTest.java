@@ -16,8 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("tables")
 @DisplayName("The list of consumer groups, when those of one peer take more than 4 MiB")
 class LongGroupListTest {
     private static final int TOPICS = 40;

@@ -36,11 +36,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("tables")
 @DisplayName("The newest copy of a rolling backup, if the two older ones have gone on without it")
 class RestoreOrderTest {
     private static final TopicPartition T0 = new TopicPartition("t", 0);

@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 
+@Tag("sockets")
 @DisplayName("A transport, real or simulated,")
 class TransportContractTest {
     private static final NodeId N1 = new NodeId(1);
