@@ -734,7 +734,7 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- A test that is asked for by name may use sockets or be a long table, and its output may be the figures of a trial. -->
+      <!-- A test that is asked for by name may be of these suites, which need no other program. Its output may be the figures of a trial. -->
       <id>named-tests</id>
       <activation>
         <property>
@@ -742,7 +742,7 @@
         </property>
       </activation>
       <properties>
-        <excludedGroups>any() &amp; !filesystems &amp; !sockets &amp; !tables</excludedGroups>
+        <excludedGroups>any() &amp; !architecture &amp; !filesystems &amp; !sockets &amp; !tables</excludedGroups>
         <quorate.test-output>true</quorate.test-output>
       </properties>
     </profile>

@@ -29,6 +29,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.TestFactory;
  * Checks the dependencies between packages, and that public signatures show no internal types. The poms check the
  * dependencies between modules. Forbidden method calls are listed in .mvn/forbidden-apis.
  */
+@Tag("architecture")
 @DisplayName("The architecture")
 class ArchitectureTest {
     private static final List<String> MODULES =

@@ -12,11 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Rules for all packages of all modules, so that a new package has to follow them, too. */
+@Tag("architecture")
 @DisplayName("A package")
 class PackagesTest {
     private static final int MAX_CLASSES = 25;
