@@ -83,7 +83,7 @@ class MonitoringLiveTest {
     }
 
     private void killLeaderUnderLoad() throws Exception {
-        try (QuorateClient client = cluster.connect(Duration.ofSeconds(5))) {
+        try (QuorateClient client = cluster.connect()) {
             cluster.createTopic(client, "orders");
             client.namespaces().create("shop.", NamespaceChange.NONE);
             IssuerSettings issuer = IssuerSettings.NONE.withUrl("corp").withAudience("quorate");
