@@ -166,7 +166,10 @@ public enum Feature {
      * A topic keeps what a client has declared: its assignments, an even number of replicas, and settings in Kafka's
      * notation. It may take larger batches, and inherit the retention of the cluster.
      */
-    DECLARED_TOPICS(3);
+    DECLARED_TOPICS(3),
+
+    /** A node lists its consumer groups in pages. Peers ask for pages before this is on: an older node sends all groups. */
+    PAGES_OF_GROUPS(4);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =
