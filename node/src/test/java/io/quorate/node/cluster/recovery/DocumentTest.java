@@ -12,11 +12,11 @@ import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** Every release that knows feature level 3 must write and read these lines. */
-@DisplayName("A damaged log from set-aside/ has the bytes of level 3")
+/** Every release that knows their feature level must write and read these lines. */
+@DisplayName("A damaged log keeps its bytes")
 class DocumentTest {
     @Test
-    @DisplayName("in a report, which also has the content of the file LIFE")
+    @DisplayName("of level 3 in a report, which also has the content of the file LIFE")
     void report() {
         String line = "quorate-report-1 GggqBggHcAR4N0IMCAcgAygoYAJoBHA322EpuA==";
         SurvivorReport report = SurvivorReport.newBuilder()
@@ -41,7 +41,7 @@ class DocumentTest {
     }
 
     @Test
-    @DisplayName("in a plan")
+    @DisplayName("of level 3 in a plan")
     void plan() {
         String line = "quorate-plan-1 KhIIBxIGb3JkZXJzOAFoAnAEeDeYAYaA";
         RecoveryPlan plan = RecoveryPlan.newBuilder()
@@ -56,5 +56,26 @@ class DocumentTest {
 
         assertEquals(line, new Plan(plan).line());
         assertEquals(plan, Plan.parse(line).message());
+    }
+
+    @Test
+    @DisplayName("of level 4, where a count of 0 damaged entries differs from none")
+    void damagedEntries() {
+        String reportLine = "quorate-report-1 GgcqBQgHgAECQgQIB3gADkyCWA==";
+        String planLine = "quorate-plan-1 KgUIB4ABAuBSPeU=";
+        PlannedGroup planned =
+                PlannedGroup.newBuilder().setGroupId(7).setDamagedEntries(2).build();
+        SurvivorReport report = SurvivorReport.newBuilder()
+                .setLife(StoredLife.newBuilder().addRestarted(planned))
+                .addLogs(SurveyedLog.newBuilder().setGroupId(7).setDamagedEntries(0))
+                .build();
+        RecoveryPlan plan = RecoveryPlan.newBuilder().addGroups(planned).build();
+
+        assertEquals(reportLine, Document.REPORT.line(report.toByteArray()));
+        assertEquals(
+                List.of(report),
+                Document.REPORT.allIn(reportLine, SurvivorReport::parseFrom).toList());
+        assertEquals(planLine, new Plan(plan).line());
+        assertEquals(plan, Plan.parse(planLine).message());
     }
 }
