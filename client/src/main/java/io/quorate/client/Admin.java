@@ -62,7 +62,7 @@ public interface Admin {
      * Repeat the call until its stage is {@code DONE}; it never makes a second topic. A restore that has failed throws.
      *
      * @param newName must be free; it may be the same name
-     * @param at empty: all records of the newest topic with this name
+     * @param at empty: all records of the topic; refused, with a time for each, if several had this name
      * @param changes the settings that are to differ
      * @param dryRun begins nothing, and returns the plan, or the progress of a restore that has begun
      */
@@ -211,7 +211,7 @@ public interface Admin {
      * @param stage PLANNING, PLANNED (only in a dry run), COPYING, STARTING or DONE
      * @param at the time whose records the topic gets; not known while PLANNING
      * @param bytes about how much is copied within the bucket
-     * @param plan only if PLANNED: sentences for people
+     * @param plan sentences for people: the plan if PLANNED, and later what hinders the restore
      */
     record RestoreInfo(String stage, Instant at, long bytes, long copiedBytes, List<String> plan) {}
 

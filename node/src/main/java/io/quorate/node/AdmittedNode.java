@@ -308,7 +308,7 @@ final class AdmittedNode {
                 questions(),
                 seams.prng()));
         archiveWatch = archive.map(
-                part -> new ArchiveWatch(part, metadata(), host.replicas().reports()));
+                part -> new ArchiveWatch(part, metadata(), host.replicas().reports(), () -> restores().flatMap(TopicRestores::trouble)));
         restores = archive.map(found -> new TopicRestores(found, metadata(), this::followRegistry));
         usage = new UsageMeter(metadata, replicas, questions, warnings);
         security.measureWith(usage::totalsOf);

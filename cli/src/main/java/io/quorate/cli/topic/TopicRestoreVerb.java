@@ -41,7 +41,8 @@ final class TopicRestoreVerb extends ClientVerb {
     @Option(
             names = "--at",
             paramLabel = "TIME",
-            description = "The records of this time. Default: all that is archived of the newest topic with this name.")
+            description =
+                    "The records of this time. Default: all that is archived of the topic. If several had this name, the refusal lists a time for each.")
     private @Nullable String at;
 
     @Option(names = "--as", paramLabel = "NEW", description = "The name of the restored topic. Default: the same.")
@@ -69,7 +70,7 @@ final class TopicRestoreVerb extends ClientVerb {
         try (QuorateClient client = connect()) {
             Function<Boolean, RestoreInfo> ask = dry -> client.admin().restoreTopic(name, restored, time, changes, dry);
             RestoreInfo first = askWhile(() -> ask.apply(true), "PLANNING");
-            if (!output.isJson()) {
+            if (!output.isJson() && (dryRun || first.stage().equals("PLANNED"))) {
                 first.plan().forEach(terminal()::say);
                 terminal().flush();
             }
@@ -126,7 +127,13 @@ final class TopicRestoreVerb extends ClientVerb {
 
     private RestoreInfo askWhile(Supplier<RestoreInfo> ask, String... stages) {
         RestoreInfo answer = ask.get();
+        List<String> told = List.of();
         for (; List.of(stages).contains(answer.stage()); answer = ask.get()) {
+            if (!answer.plan().equals(told)) {
+                told = answer.plan();
+                terminal().showProgress("");
+                told.forEach(obstacle -> terminal().error("warning: " + obstacle));
+            }
             terminal().showProgress(terminal().errIsTty() ? progress(answer) : "");
             Pause.millis(POLL_MILLIS);
         }

@@ -28,11 +28,18 @@ import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.testing.MemoryBucket;
+import io.quorate.v1.ClusterStatus;
+import io.quorate.v1.ExplainResponse;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -387,6 +394,7 @@ class TopicRestoreTest {
                         .problems().stream()
                                 .map(problem -> problem.finding().cause())
                                 .toList());
+        assertTrue(ask(COPY.topic(), 0, true).value().plan().toString().contains("made the bucket fail"));
         assertEquals(Reason.ARCHIVE_UNAVAILABLE, ask("other", 0, true).refusal().reason());
         bucket.trouble = null;
         restore(COPY, 0);
@@ -534,15 +542,23 @@ class TopicRestoreTest {
         assertTrue(answer.refusal().message().contains("lacks the entries after"), answer.refusal()::toString);
     }
 
-    @Test
-    @DisplayName("fails for a pack that has lost its end, and does not copy it")
-    void shortPack() {
+    @ParameterizedTest
+    @ValueSource(strings = {"first byte", "middle byte", "last byte", "end"})
+    @DisplayName("fails for a full pack with damage at any place, and names it:")
+    void damagedPack(String place) {
         createWithFullPacks();
+        cluster.delete(TABLE.topic()).value();
         ArchivedLog source = archived.log(topic.files.groupId);
         String key = source.shelf()
                 .keyOfPack(
                         source.newestManifest().base().packs().get(0).location().orElseThrow());
-        bucket.objects.compute(key, (same, object) -> Arrays.copyOf(object, object.length / 2));
+        byte[] object = bucket.objects.get(key);
+        switch (place) {
+            case "first byte" -> object[0] ^= 1;
+            case "middle byte" -> object[object.length / 2] ^= 1;
+            case "last byte" -> object[object.length - 1] ^= 1;
+            default -> bucket.objects.put(key, Arrays.copyOf(object, object.length / 2));
+        }
 
         cluster.poll("the failure", () -> ask(COPY.topic(), 0, false).isRefused());
 
@@ -565,6 +581,61 @@ class TopicRestoreTest {
 
         restore(COPY, 0);
 
+        assertEverywhere(COPY, written);
+    }
+
+    @ParameterizedTest(name = "the second is deleted too: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("asks which of two topics of one name is meant, and gives all of each at the time that it names:")
+    void namesakes(boolean isDeleted) {
+        create(TopicSettings.DEFAULT, 5);
+        cluster.delete(TABLE.topic()).value();
+        List<Stored> older = List.copyOf(written);
+        written.clear();
+        create(TopicSettings.DEFAULT, 2);
+        if (isDeleted) {
+            cluster.delete(TABLE.topic()).value();
+        }
+
+        List<Long> times = Pattern.compile("--at (\\S+)")
+                .matcher(ask(COPY.topic(), 0, false).refusal().message())
+                .results()
+                .map(time -> Instant.parse(time.group(1)).toEpochMilli())
+                .toList();
+
+        assertEquals(2, times.size());
+        TopicPartition newer = new TopicPartition("newer", 0);
+        restore(newer, times.get(0));
+        restore(COPY, times.get(1));
+        assertEverywhere(newer, written);
+        assertEverywhere(COPY, older);
+    }
+
+    @Test
+    @DisplayName("names a refusal of its copies in its progress, the status and the explanation, until it goes on")
+    void refusedCopy() {
+        cluster.all().forEach(VirtualNode::kill);
+        InspectedCluster nodes = new InspectedCluster(cluster, "1");
+        createWithFullPacks();
+        bucket.beforeCopy = () -> {
+            throw new BucketException(ArchiveTrouble.Kind.REFUSING, "key", "cannot copy", null);
+        };
+        ask(COPY.topic(), 0, false).value();
+
+        Supplier<String> status =
+                () -> nodes.<ClusterStatus>ask(nodes.inspector::status).value().toString();
+        cluster.poll("the status", () -> status.get().contains("cannot copy"));
+        assertTrue(ask(COPY.topic(), 0, true).value().plan().toString().contains("cannot copy"));
+        String explanation = nodes.<ExplainResponse>ask(answer -> nodes.inspector
+                        .explanations()
+                        .ofTopic(COPY.topic(), OptionalInt.empty(), ReportRoundsTest.EVERYTHING, answer))
+                .value()
+                .toString();
+        assertTrue(explanation.contains("cannot copy"), explanation);
+
+        bucket.beforeCopy = () -> {};
+        restore(COPY, 0);
+        cluster.poll("the end of the warning", () -> !status.get().contains("cannot copy"));
         assertEverywhere(COPY, written);
     }
 }

@@ -21,6 +21,9 @@ public final class MemoryBucket implements Bucket {
     /** While it is set, each call fails in this way. */
     public volatile ArchiveTrouble.Kind trouble;
 
+    /** Runs before each copy, and may throw. */
+    public volatile Runnable beforeCopy = () -> {};
+
     public final AtomicInteger puts = new AtomicInteger();
     public final AtomicInteger gets = new AtomicInteger();
     public final AtomicInteger lists = new AtomicInteger();
@@ -103,6 +106,7 @@ public final class MemoryBucket implements Bucket {
 
     @Override
     public void copy(String fromKey, String toKey) {
+        beforeCopy.run();
         objects.put(toKey, find(fromKey));
     }
 

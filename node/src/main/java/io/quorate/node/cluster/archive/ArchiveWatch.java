@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Makes the {@link ArchiveStatus} of a node, and records when its trouble begins and ends. Event loop only. */
 public final class ArchiveWatch {
@@ -38,6 +39,7 @@ public final class ArchiveWatch {
     private final ReplicaContext context;
     private final ReplicaReports replicas;
     private final FormerFolders formers;
+    private final Supplier<Optional<ArchiveTrouble>> troubleOfRestores;
 
     private StoredArchive seen = StoredArchive.getDefaultInstance();
     /** When this node started, or saw the present folder begin, by the monotonic clock. */
@@ -47,7 +49,12 @@ public final class ArchiveWatch {
     private Space newer = older;
     private Optional<ArchiveStatus> status = Optional.empty();
 
-    public ArchiveWatch(ClusterArchive archive, MetadataService metadata, ReplicaReports replicas) {
+    public ArchiveWatch(
+            ClusterArchive archive,
+            MetadataService metadata,
+            ReplicaReports replicas,
+            Supplier<Optional<ArchiveTrouble>> troubleOfRestores) {
+        this.troubleOfRestores = troubleOfRestores;
         this.archive = archive;
         this.setup = archive.local().setup();
         this.metadata = metadata;
@@ -77,7 +84,7 @@ public final class ArchiveWatch {
         StoredArchive state = metadata.registry().archive();
         beganMillis = state.getFolder() == seen.getFolder() ? beganMillis : now();
         seen = state;
-        Optional<ArchiveTrouble> trouble = archive.trouble();
+        Optional<ArchiveTrouble> trouble = archive.trouble().or(troubleOfRestores);
         if (trouble.isPresent() != status.flatMap(ArchiveStatus::trouble).isPresent()) {
             context.observer()
                     .onGroupEvent(

@@ -62,9 +62,12 @@ final class Diagnosis {
     private Explanation explain() {
         String sentence;
         if (!group.unfinishedRestore().isEmpty() && group.hasQuorum() && !group.hasLeader()) {
-            return TopicDiagnosis.alone(
-                    group.name(),
-                    new Finding(Cause.TOPIC_RESTORING, Severity.OUTAGE, group.unfinishedRestore(), List.of(), ""));
+            findings.add(Cause.TOPIC_RESTORING, Severity.OUTAGE, group.unfinishedRestore(), List.of(), "");
+            evidence.cluster().archive().stream()
+                    .flatMap(archive -> archive.findings().stream())
+                    .filter(finding -> finding.cause() == Cause.ARCHIVE_TROUBLE)
+                    .forEach(findings::add);
+            return new Explanation(group.name(), group.unfinishedRestore(), findings.worstFirst(), List.of());
         }
         if (!group.hasQuorum()) {
             sentence = group.name() + " has no leader and can have none: "

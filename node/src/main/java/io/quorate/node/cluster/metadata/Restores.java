@@ -23,7 +23,7 @@ public final class Restores {
 
     Restores() {}
 
-    List<StoredRestore> all() {
+    public List<StoredRestore> all() {
         return List.copyOf(restores.values());
     }
 

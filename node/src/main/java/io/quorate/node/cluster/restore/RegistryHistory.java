@@ -14,19 +14,24 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.raft.log.EntryId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Replays the registry from the archive. */
 public final class RegistryHistory {
 
-    /** A topic as it was when it was deleted. */
-    public record Deleted(TopicState topic, long millis) {}
+    /**
+     * A topic as it was when it was deleted.
+     *
+     * @param origin present if the topic had come from the archive
+     */
+    public record Deleted(TopicState topic, long millis, Optional<StoredRestore> origin) {}
 
     private final List<Deleted> deleted = new ArrayList<>();
     private final MetadataStateMachine registry = new MetadataStateMachine(this::onOutcome);
     private long stampMillis;
 
-    /** The topics whose restore was unfinished before the present entry. Their deletion has taken no records. */
-    private List<String> unfinished = List.of();
+    /** As they were before the present entry. */
+    private List<StoredRestore> restores = List.of();
 
     private RegistryHistory() {}
 
@@ -73,9 +78,7 @@ public final class RegistryHistory {
             reach = log.reachFrom(start.snapshotIndex());
             log.read(start.snapshotIndex() + 1, reach, entry -> {
                 history.stampMillis = entry.timestampMillis();
-                history.unfinished = history.registry.restores().unfinished().stream()
-                        .map(StoredRestore::getTopic)
-                        .toList();
+                history.restores = history.registry.restores().all();
                 history.registry.apply(entry);
                 return true;
             });
@@ -88,9 +91,14 @@ public final class RegistryHistory {
     }
 
     private void onOutcome(EntryId entry, Outcome outcome) {
-        if (outcome instanceof Outcome.TopicDeleted gone
-                && !unfinished.contains(gone.topic().name())) {
-            deleted.add(new Deleted(gone.topic(), stampMillis));
+        if (outcome instanceof Outcome.TopicDeleted gone) {
+            Optional<StoredRestore> origin = restores.stream()
+                    .filter(restore -> restore.getTopic().equals(gone.topic().name()))
+                    .findFirst();
+            // The deletion of an unfinished copy has taken no records.
+            if (origin.stream().allMatch(restore -> restore.getStage() == StoredRestore.Stage.STAGE_DONE)) {
+                deleted.add(new Deleted(gone.topic(), stampMillis, origin));
+            }
         }
     }
 }

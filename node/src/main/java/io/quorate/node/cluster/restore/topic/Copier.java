@@ -17,6 +17,7 @@ import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.text.ShellWords;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,8 +35,9 @@ final class Copier {
     private static final Logger LOG = LoggerFactory.getLogger(Copier.class);
     private static final long POLL_MILLIS = 100;
     private static final long RETRY_MILLIS = 1_000;
+    private static final long SLOW_START_MILLIS = 10_000;
 
-    /** Bytes may be damaged in transit. So an object counts as damaged only after this many attempts at its partition. */
+    /** Bytes may be damaged in transit. So an object counts as damaged only after this many attempts. */
     private static final int ATTEMPTS = 3;
 
     /** How far this leader is in one stage of a restore. */
@@ -47,7 +49,13 @@ final class Copier {
 
         long copiedBytes;
 
-        /** The attempts at the present partition that have met damage. */
+        /** How long the present partition has been without a leader. */
+        long waitedMillis;
+
+        /** Present from a failure of the bucket until the next step that works. */
+        Optional<ArchiveTrouble> trouble = Optional.empty();
+
+        /** The attempts at the present step that have met damage. */
         int damagedAttempts;
 
         @Nullable
@@ -85,7 +93,26 @@ final class Copier {
                 + "; `quorate archive verify` names what the archive lacks; bring that back, or choose another time";
     }
 
-    Result<TopicRestore> progressOf(StoredRestore restore) {
+    /** A deposed leader may not have dropped its restores yet. */
+    Optional<ArchiveTrouble> trouble() {
+        return running.values().stream()
+                .flatMap(progress -> progress.trouble.stream())
+                .findFirst()
+                .filter(any -> metadata.replica().isReadyLeader());
+    }
+
+    /** Only the founders of a partition know why it does not start, and this node need not be one. */
+    private static List<String> obstaclesOf(Progress progress, Optional<ArchiveTrouble> ofOrigins) {
+        boolean starts = progress.restore.getStage() == Stage.STAGE_STARTING;
+        return (starts ? ofOrigins : progress.trouble)
+                .map(trouble -> List.of(trouble.message() + "; the cluster tries again until the bucket works"))
+                .orElseGet(() -> progress.waitedMillis < SLOW_START_MILLIS
+                        ? List.of()
+                        : List.of("partition " + progress.partition + " has no leader yet; `quorate explain "
+                                + ShellWords.name(progress.restore.getTopic()) + "` says why"));
+    }
+
+    Result<TopicRestore> progressOf(StoredRestore restore, Optional<ArchiveTrouble> ofOrigins) {
         Progress known = running.get(restore.getGroupId());
         long copied =
                 restore.getStage() != Stage.STAGE_COPYING ? restore.getBytes() : known == null ? 0 : known.copiedBytes;
@@ -101,7 +128,11 @@ final class Copier {
                         .whyNotServed(restore.getTopic())
                         .orElseThrow())
                 : new Result.Ok<>(new TopicRestore(
-                        stage, restore.getAtMs(), restore.getBytes(), Math.min(copied, restore.getBytes()), List.of()));
+                        stage,
+                        restore.getAtMs(),
+                        restore.getBytes(),
+                        Math.min(copied, restore.getBytes()),
+                        known == null ? List.of() : obstaclesOf(known, ofOrigins)));
     }
 
     void advance() {
@@ -140,6 +171,7 @@ final class Copier {
                     new GroupName(partitions.get(progress.partition).groupId(), restore.getTopic(), progress.partition);
             boolean isLed = context.locator().leaderOf(group).isPresent();
             progress.partition += isLed ? 1 : 0;
+            progress.waitedMillis = isLed ? 0 : progress.waitedMillis + POLL_MILLIS;
             resume(progress, isLed ? 0 : POLL_MILLIS);
         }
     }
@@ -167,23 +199,23 @@ final class Copier {
                             isCopying = false;
                             progress.copy = step.isLast() ? null : step.copy();
                             progress.partition += step.isLast() ? 1 : 0;
-                            progress.damagedAttempts = step.isLast() ? 0 : progress.damagedAttempts;
+                            progress.damagedAttempts = 0;
+                            progress.trouble = Optional.empty();
                             progress.copiedBytes += step.bytes();
                             resume(progress, 0);
                         },
                         fault -> {
                             isCopying = false;
-                            progress.copiedBytes -=
-                                    begun == null ? 0 : Math.min(progress.copiedBytes, begun.copiedBytes());
-                            progress.copy = null;
                             ArchiveTrouble.Kind kind = BucketException.kindOf(fault);
                             if (kind == ArchiveTrouble.Kind.MISSING
                                     || (kind == ArchiveTrouble.Kind.DAMAGED
                                             && ++progress.damagedAttempts >= ATTEMPTS)) {
                                 commit(progress, Restores.failed(progress.restore, describe(fault)));
                             } else {
-                                archive.note(
-                                        "the restore of topic " + progress.restore.getTopic(), fault, Optional.empty());
+                                progress.trouble = Optional.of(archive.note(
+                                        "the restore of topic " + progress.restore.getTopic(),
+                                        fault,
+                                        progress.trouble));
                                 resume(progress, RETRY_MILLIS);
                             }
                         });

@@ -2,13 +2,16 @@
 package io.quorate.node.cluster.restore.topic;
 
 import io.quorate.internal.v1.StoredRestore;
+import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.cluster.metadata.MetadataService;
+import io.quorate.node.cluster.metadata.Restores;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.hosting.Origin;
 import io.quorate.node.replication.replica.ReplicaContext;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -24,6 +27,9 @@ public final class Origins {
 
     /** By the group id of the topic's partition 0. Empty while they are fetched. */
     private final Map<Long, Optional<Map<Long, Origin>>> topics = new TreeMap<>();
+
+    /** By the same ids, while the last attempt has failed. */
+    private final Map<Long, ArchiveTrouble> troubles = new TreeMap<>();
 
     Origins(Archive archive, MetadataService metadata, Runnable onNews) {
         this.archive = archive;
@@ -60,11 +66,18 @@ public final class Origins {
                                     return origins;
                                 }),
                         origins -> {
+                            troubles.remove(restore.getGroupId());
                             topics.replace(restore.getGroupId(), Optional.of(origins));
                             onNews.run();
                         },
                         fault -> {
-                            archive.note("the restore of topic " + topic.name(), fault, Optional.empty());
+                            troubles.compute(
+                                    restore.getGroupId(),
+                                    (id, before) -> archive.note(
+                                            "the restore of topic " + topic.name(),
+                                            fault,
+                                            Optional.ofNullable(before)));
+                            forgetFinished();
                             context.loop().schedule(RETRY_NANOS, () -> {
                                 topics.remove(restore.getGroupId());
                                 onNews.run();
@@ -72,10 +85,16 @@ public final class Origins {
                         });
     }
 
+    Optional<ArchiveTrouble> trouble() {
+        return troubles.values().stream().findFirst();
+    }
+
     void forgetFinished() {
-        topics.keySet()
-                .retainAll(metadata.registry().restores().unfinished().stream()
-                        .map(StoredRestore::getGroupId)
-                        .toList());
+        List<Long> running = metadata.registry().restores().unfinished().stream()
+                .filter(Restores::isRunning)
+                .map(StoredRestore::getGroupId)
+                .toList();
+        topics.keySet().retainAll(running);
+        troubles.keySet().retainAll(running);
     }
 }

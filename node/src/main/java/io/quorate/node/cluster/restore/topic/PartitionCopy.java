@@ -4,20 +4,21 @@ package io.quorate.node.cluster.restore.topic;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.logstore.Snapshot;
-import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.restore.GroupCut;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.base.FileCopy;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.PackWriter;
+import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.Bucket;
-import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
@@ -30,14 +31,13 @@ import io.quorate.node.replication.transaction.Outcomes;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +56,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionCopy {
     private static final long PACK_BYTES = 128 << 20;
+    private static final int PIECE_BYTES = 4 << 20;
 
     /** Above the numbers of all packs. */
     private static final long LAST_STEP = 1_000_000;
@@ -97,20 +98,6 @@ final class PartitionCopy {
                 new GroupName(end.getGroupId(), restore.getSource(), number), log, manifest, end.getIndex(), 0, false);
         replay();
         uncopied.addAll(manifest.base().packsAfter(lowWatermark));
-        checkSizes(all);
-    }
-
-    /** The bucket copies whatever an object has. A missing one fails at its copy, which may have been made already. */
-    private void checkSizes(ArchivedLog all) {
-        Map<String, Long> sizes = new TreeMap<>();
-        all.items().forEach(item -> sizes.put(item.name(), item.bytes()));
-        for (Pack pack : uncopied) {
-            Location at = pack.location().orElseThrow();
-            if (sizes.getOrDefault(at.name(Pack.SUFFIX), pack.bytes()) < pack.bytes()) {
-                throw new BucketException(
-                        ArchiveTrouble.Kind.DAMAGED, all.shelf().keyOfPack(at), "the object ends too early", null);
-            }
-        }
     }
 
     /** Reads what the copy of a partition has written. */
@@ -163,26 +150,64 @@ final class PartitionCopy {
         return packs.stream().mapToLong(Pack::bytes).sum();
     }
 
-    /** Copies one pack, or writes all the rest. Returns whether the folder is complete. After a failure, begin anew. */
+    /** Copies one pack, or writes all the rest. Returns whether the folder is complete. A failed step can be repeated. */
     boolean step() {
-        Pack pack = uncopied.poll();
+        Pack pack = uncopied.peek();
+        boolean isComplete = present.contains(manifestOf(restore, groupId));
         if (pack != null) {
             Location to = nextLocation();
-            if (!present.contains(to.name(Pack.SUFFIX))) {
-                shelf.bucket()
-                        .copy(source.log().shelf().keyOfPack(pack.location().orElseThrow()), shelf.keyOfPack(to));
+            // An earlier leader has gone on only after it had verified this copy.
+            if (!isComplete && !present.contains(locationOf(packs.size() + 1).name(Pack.SUFFIX))) {
+                copy(pack, to);
             }
-            packs.add(pack.at(Optional.of(to)));
-        } else if (!present.contains(manifestOf(restore, groupId))) {
-            packTail();
-            finish();
+            packs.add(uncopied.remove().at(Optional.of(to)));
+        } else if (!isComplete) {
+            int copied = packs.size();
+            try {
+                packTail();
+                finish();
+            } catch (RuntimeException failure) {
+                packs.subList(copied, packs.size()).clear();
+                tail = null;
+                throw failure;
+            }
         }
         return pack == null;
     }
 
-    /** It names no indexes, because the entries are not of the new log. */
+    /** The bucket copies whatever an object has, and the source will expire. So the copy is read back. */
+    private void copy(Pack pack, Location to) {
+        if (!present.contains(to.name(Pack.SUFFIX))) {
+            shelf.bucket().copy(source.log().shelf().keyOfPack(pack.location().orElseThrow()), shelf.keyOfPack(to));
+            present.add(to.name(Pack.SUFFIX));
+        }
+        try {
+            verify(shelf, pack.at(Optional.of(to)));
+        } catch (DamagedBaseException damage) {
+            present.remove(to.name(Pack.SUFFIX));
+            // If the source is damaged, the operator must learn its name.
+            verify(source.log().shelf(), pack);
+            throw damage;
+        }
+    }
+
+    private static void verify(BucketShelf shelf, Pack pack) {
+        Path path = Path.of(shelf.keyOfPack(pack.location().orElseThrow()));
+        try (Shelf.Download download = shelf.open(pack)) {
+            for (long position = 0; position < pack.bytes(); position += PIECE_BYTES) {
+                FileCopy.verify(
+                        pack.name(), path, download, position, (int) Math.min(PIECE_BYTES, pack.bytes() - position));
+            }
+        }
+    }
+
     private Location nextLocation() {
-        return new Location(shelf.folder(), new StepName(first.term(), packs.size(), groupId), 0, 0);
+        return locationOf(packs.size());
+    }
+
+    /** It names no indexes, because the entries are not of the new log. */
+    private Location locationOf(int number) {
+        return new Location(shelf.folder(), new StepName(first.term(), number, groupId), 0, 0);
     }
 
     private void packTail() {

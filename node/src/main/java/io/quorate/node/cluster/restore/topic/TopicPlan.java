@@ -4,8 +4,8 @@ package io.quorate.node.cluster.restore.topic;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
+import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
-import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicRestore;
 import io.quorate.node.api.TopicSetting;
@@ -14,8 +14,6 @@ import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.restore.Folder;
 import io.quorate.node.cluster.restore.GroupCut;
-import io.quorate.node.cluster.restore.RegistryHistory;
-import io.quorate.node.cluster.restore.RegistryHistory.Deleted;
 import io.quorate.node.cluster.restore.RestorePoint;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.bucket.Bucket;
@@ -27,10 +25,8 @@ import io.quorate.node.text.TimeSpan;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * A topic in the archive, and how it is restored.
@@ -40,9 +36,6 @@ import java.util.stream.Collectors;
  * @param sentences for people
  */
 record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences) {
-    /** A refusal lists this many deleted topics. */
-    private static final int LISTED = 10;
-
     /**
      * Looks in the folder of this life, and then in the former ones of this cluster. Blocks.
      *
@@ -51,93 +44,61 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
      */
     static Result<TopicPlan> find(
             Bucket bucket, StoredArchive archive, TopicRestore.Request request, long flushedMillis) {
-        List<Long> folders = new ArrayList<>(List.of(archive.getFolder()));
+        List<Long> formers = new ArrayList<>();
         archive.getFormersList().stream()
                 .filter(former -> former.getClusterId().equals(archive.getClusterId()))
-                .forEach(former -> folders.add(1, former.getFolder()));
-        List<Folder> lives = new ArrayList<>();
-        List<Deleted> deleted = new ArrayList<>();
-        for (long id : folders) {
-            Folder folder = Folder.read(bucket, id).orElse(null);
-            if (folder == null && id == archive.getFolder()) {
-                throw new BucketException(
-                        ArchiveTrouble.Kind.ABSENT, BucketShelf.nameOf(id), "has no receipts; is it mounted?", null);
+                .forEach(former -> formers.add(0, former.getFolder()));
+        Folder present = Folder.read(bucket, archive.getFolder())
+                .orElseThrow(() -> new BucketException(
+                        ArchiveTrouble.Kind.ABSENT,
+                        BucketShelf.nameOf(archive.getFolder()),
+                        "has no receipts; is it mounted?",
+                        null));
+        long untilMillis = Math.max(present.untilMillis(), flushedMillis);
+        long atMillis = request.atMillis();
+        Namesakes namesakes = new Namesakes(request);
+        namesakes.add(present, untilMillis);
+        boolean isCovered = atMillis >= present.fromMillis() && atMillis <= untilMillis;
+        List<String> doubts = new ArrayList<>();
+        for (long id : formers) {
+            boolean hasOne = !namesakes.all().isEmpty();
+            if (atMillis != 0 && (hasOne || isCovered)) {
+                break;
             }
-            if (folder == null) {
-                continue;
-            }
-            lives.add(folder);
-            long untilMillis = Math.max(folder.untilMillis(), id == archive.getFolder() ? flushedMillis : 0);
-            long atMillis = request.atMillis() == 0 ? untilMillis : request.atMillis();
-            if (atMillis < folder.fromMillis() || atMillis > untilMillis) {
-                continue;
-            }
-            // The registry's log is older than its folder, so it may tell of a deletion whose records a former folder
-            // has.
-            RegistryHistory.deletedTopics(folder).stream()
-                    .filter(gone -> !deleted.contains(gone))
-                    .forEach(deleted::add);
-            deleted.sort(Comparator.comparingLong(Deleted::millis).reversed());
-            Optional<Deleted> last = deleted.stream()
-                    .filter(gone ->
-                            request.atMillis() == 0 && gone.topic().name().equals(request.source()))
-                    .findFirst()
-                    .filter(gone -> has(folder, gone));
-            RestorePoint point = RestorePoint.ofTopic(folder, request.source(), atMillis);
-            Optional<TopicState> living = point.registry()
-                    .topic(request.source())
-                    .filter(topic ->
-                            point.registry().restores().unfinished(topic.name()).isEmpty());
-            if (last.filter(gone -> living.isEmpty() || gone.millis() > atMillis)
-                    .isPresent()) {
-                return new Result.Ok<>(of(
-                        request,
-                        RestorePoint.ofDeleted(folder, last.get()),
-                        last.get().topic(),
-                        "when it was deleted, at "));
-            }
-            if (living.isPresent()) {
-                return new Result.Ok<>(of(request, point, living.get(), "at "));
-            }
-            if (request.atMillis() != 0) {
-                return new Result.Refused<>(unknown(request, deleted, lives));
+            try {
+                // No node deletes a former folder, so its topics would otherwise be a further choice for ever.
+                Optional<Folder> former = Folder.read(bucket, id)
+                        .filter(life -> !hasOne
+                                || untilMillis - life.untilMillis()
+                                        <= present.last().getKeepMs());
+                former.ifPresent(life -> namesakes.add(life, life.untilMillis()));
+                isCovered = former.filter(life -> life.covers(atMillis)).isPresent();
+            } catch (StorageException | RecoveryRefusedException fault) {
+                if (!hasOne
+                        || (fault instanceof StorageException failed
+                                && !Copier.isOfOneObject(BucketException.kindOf(failed)))) {
+                    throw fault;
+                }
+                doubts.add("a former folder may have an older topic of this name, but cannot be read: "
+                        + fault.getMessage());
             }
         }
-        if (request.atMillis() != 0) {
-            throw Folder.outside(request.atMillis(), lives);
+        List<Namesakes.Found> all = namesakes.all();
+        if (all.size() > 1 && atMillis == 0) {
+            return new Result.Refused<>(namesakes.ambiguous());
         }
-        return new Result.Refused<>(unknown(request, deleted, lives));
+        if (all.isEmpty() && atMillis != 0 && !isCovered) {
+            throw Folder.outside(atMillis, namesakes.lives());
+        }
+        return all.isEmpty()
+                ? new Result.Refused<>(namesakes.unknown())
+                : new Result.Ok<>(of(request, all.get(0), doubts));
     }
 
-    /** False also if the topic was deleted before any of it was archived. It would look like an empty one. */
-    private static boolean has(Folder folder, Deleted gone) {
-        return gone.millis() >= folder.fromMillis()
-                && gone.topic().partitions().stream()
-                        .anyMatch(partition ->
-                                !folder.logOf(partition.groupId()).items().isEmpty());
-    }
-
-    private static Refusal unknown(TopicRestore.Request request, List<Deleted> all, List<Folder> lives) {
-        List<Deleted> deleted = all.stream()
-                .filter(gone -> lives.stream().anyMatch(folder -> gone.millis() >= folder.fromMillis()))
-                .toList();
-        String listed = deleted.stream()
-                .limit(LISTED)
-                .filter(gone -> lives.stream().anyMatch(folder -> has(folder, gone)))
-                .map(gone -> gone.topic().name() + " (" + Instant.ofEpochMilli(gone.millis()) + ")")
-                .collect(Collectors.joining(", "));
-        return Refusal.of(
-                        Refusal.Reason.UNKNOWN_TOPIC,
-                        "the archive has no topic \"" + request.source() + "\""
-                                + (request.atMillis() == 0 ? "" : " at " + Instant.ofEpochMilli(request.atMillis()))
-                                + (listed.isEmpty()
-                                        ? ", and no deleted one"
-                                        : "; it has these deleted topics: " + listed)
-                                + (deleted.size() > LISTED ? ", and " + (deleted.size() - LISTED) + " older ones" : ""))
-                .with("topic", request.source());
-    }
-
-    private static TopicPlan of(TopicRestore.Request request, RestorePoint point, TopicState source, String when) {
+    private static TopicPlan of(TopicRestore.Request request, Namesakes.Found found, List<String> doubts) {
+        RestorePoint point = found.point().get();
+        TopicState source = found.topic();
+        String when = found.isDeleted() ? "when it was deleted, at " : "at ";
         List<GroupCut> cuts = source.partitions().stream()
                 .map(partition -> point.cut(partition.groupId()))
                 .toList();
@@ -170,6 +131,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
             sentences.add("the archive has nothing of " + lacking.size() + " of the partitions, such as "
                     + lacking.get(0) + "; they begin empty");
         }
+        sentences.addAll(doubts);
         return new TopicPlan(
                 new TopicState(
                         request.topic(),

@@ -99,6 +99,11 @@ public final class TopicRestores {
         return origins;
     }
 
+    /** Why this node cannot do its part of a restore; empty if it can. */
+    public Optional<ArchiveTrouble> trouble() {
+        return copier.trouble().or(origins::trouble);
+    }
+
     public void onRegistryChanged() {
         copier.advance();
         origins.forgetFinished();
@@ -170,11 +175,12 @@ public final class TopicRestores {
                 .of(topic.name())
                 .filter(restore ->
                         restore.getSource().equals(request.source()) && restore.getAskedMs() == request.atMillis())
-                .map(copier::progressOf)
+                .map(restore -> copier.progressOf(restore, origins.trouble()))
                 .orElseGet(() -> new Result.Refused<>(Refusal.of(
                                 Reason.TOPIC_EXISTS,
                                 "topic \"" + topic.name()
-                                        + "\" exists already; give the restored one another name, with --as")
+                                        + "\" exists already; give the restored one another name, with --as;"
+                                        + " that also finds a deleted topic whose name was taken again")
                         .with("topic", topic.name()))));
     }
 
