@@ -8,6 +8,7 @@ import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.server.archive.Deadlines;
 import io.quorate.node.text.TimeSpan;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
@@ -31,6 +32,7 @@ import software.amazon.awssdk.core.retry.RetryMode;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
@@ -173,7 +175,8 @@ final class Requests {
     /** The library's client for the JDK's connections would copy each body, because it does not tell them its length. */
     private final class Http implements SdkHttpClient {
         @Override
-        public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
+        public ExecutableHttpRequest prepareRequest(HttpExecuteRequest given) {
+            HttpExecuteRequest request = withBody(given);
             return UrlConnectionHttpClient.create(uri -> {
                         try {
                             HttpURLConnection connection =
@@ -190,6 +193,20 @@ final class Requests {
                         }
                     })
                     .prepareRequest(request);
+        }
+
+        /** Google and Cloudflare demand the length of each PUT and POST, and the JDK sends one only with a body. */
+        private static HttpExecuteRequest withBody(HttpExecuteRequest request) {
+            SdkHttpMethod method = request.httpRequest().method();
+            return request.contentStreamProvider().isPresent()
+                            || (method != SdkHttpMethod.PUT && method != SdkHttpMethod.POST)
+                    ? request
+                    : HttpExecuteRequest.builder()
+                            .request(request.httpRequest().toBuilder()
+                                    .putHeader("Content-Length", "0")
+                                    .build())
+                            .contentStreamProvider(InputStream::nullInputStream)
+                            .build();
         }
 
         @Override

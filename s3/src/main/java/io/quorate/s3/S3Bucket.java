@@ -21,9 +21,13 @@ import java.util.TreeMap;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CopyObjectResponse;
 import software.amazon.awssdk.services.s3.model.CopyObjectResult;
+import software.amazon.awssdk.services.s3.model.ExpirationStatus;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.LifecycleRuleFilter;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 import software.amazon.awssdk.services.s3.model.S3Error;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -105,6 +109,15 @@ final class S3Bucket implements Bucket {
     /** Only a list of the whole folder shows the remains of uploads, because they cost a request of their own. */
     @Override
     public List<Entry> list(String folder, String after) {
+        return list(folder, after, after.isEmpty());
+    }
+
+    @Override
+    public List<Entry> listObjects(String folder, String after) {
+        return list(folder, after, false);
+    }
+
+    private List<Entry> list(String folder, String after, boolean showsRemains) {
         String path = prefix + folder;
         // SeaweedFS sorts a folder without its slash, so the list begins a little earlier.
         String start = after.replaceFirst(".?([^0-9A-Za-z].*)?$", "");
@@ -132,7 +145,7 @@ final class S3Bucket implements Bucket {
                         null);
             }
         } while (next != null && !next.isEmpty());
-        if (after.isEmpty()) {
+        if (showsRemains) {
             for (MultipartUpload upload : requests.send(path, "cannot list the uploads", s3 -> uploads(s3, path))) {
                 int slash = upload.key().indexOf('/', path.length());
                 String id =
@@ -156,6 +169,48 @@ final class S3Bucket implements Bucket {
             }
             throw refused;
         }
+    }
+
+    /** The object's headers tell of versions and expiry, without the right to read the bucket's settings. */
+    @Override
+    public List<String> warningsAbout(String key) {
+        HeadObjectResponse object = requests.send(
+                prefix + key,
+                "cannot read",
+                s3 -> s3.headObject(head -> head.bucket(name).key(prefix + key)));
+        List<String> warnings = new ArrayList<>();
+        if (Objects.toString(object.expiration(), "").contains("expiry-date")) {
+            warnings.add(
+                    "a lifecycle rule expires the objects, and with them records that the cluster needs; remove that rule");
+        }
+        if (!Objects.toString(object.versionId(), "null").equals("null")
+                && !requests.send(prefix + key, "cannot read the lifecycle rules", this::expiresVersions)) {
+            warnings.add(
+                    "the bucket keeps versions of deleted objects, so it grows for ever unless a lifecycle rule expires"
+                            + " noncurrent versions and delete markers; this user sees no such rule");
+        }
+        return warnings;
+    }
+
+    /** False also if the store does not show its rules. */
+    @SuppressWarnings("deprecation") // older rules have their prefix outside of a filter
+    private boolean expiresVersions(S3Client s3) {
+        try {
+            return s3.getBucketLifecycleConfiguration(get -> get.bucket(name)).rules().stream()
+                    .filter(rule ->
+                            rule.status() == ExpirationStatus.ENABLED && rule.noncurrentVersionExpiration() != null)
+                    // A rule that keeps some versions keeps all here, because an object has only one.
+                    .filter(rule -> rule.noncurrentVersionExpiration().newerNoncurrentVersions() == null)
+                    .anyMatch(rule -> covers(
+                            rule.filter() == null ? LifecycleRuleFilter.fromPrefix(rule.prefix()) : rule.filter()));
+        } catch (S3Exception noneOrHidden) {
+            return false;
+        }
+    }
+
+    private boolean covers(LifecycleRuleFilter filter) {
+        return filter.equals(LifecycleRuleFilter.fromPrefix(filter.prefix()))
+                && prefix.startsWith(Objects.toString(filter.prefix(), ""));
     }
 
     @Override
@@ -197,10 +252,14 @@ final class S3Bucket implements Bucket {
             List<String> some = objects.subList(from, Math.min(objects.size(), from + MAX_DELETIONS));
             // A single deletion says why it fails, and works in the stores that have no other kind.
             for (String key : requests.send(some.get(0), "cannot delete", s3 -> leftOf(s3, some))) {
-                requests.send(
-                        key,
-                        "cannot delete",
-                        s3 -> s3.deleteObject(delete -> delete.bucket(name).key(key)));
+                requests.send(key, "cannot delete", s3 -> {
+                    try {
+                        return s3.deleteObject(delete -> delete.bucket(name).key(key));
+                    } catch (NoSuchKeyException gone) {
+                        // Amazon calls that a success, and Google does not.
+                        return gone;
+                    }
+                });
             }
         }
     }

@@ -17,6 +17,7 @@ import io.quorate.node.config.ArchiveConfig.Provider;
 import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.ReadOnlyBucket;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -260,11 +261,82 @@ class S3BucketTest {
     void deletes() {
         on("/", exchange -> answer(exchange, 501, ""));
         on("/store/p/a", exchange -> answer(exchange, 204, ""));
+        on("/store/p/gone", exchange -> answer(exchange, 404, "<Error><Code>NoSuchKey</Code></Error>"));
         on("/store/p/b", exchange -> answer(exchange, 403, ""));
 
-        assertFails(Kind.REFUSING, () -> bucket().delete(List.of("a", "b")));
+        assertFails(Kind.REFUSING, () -> bucket().delete(List.of("gone", "a", "b")));
 
         assertTrue(requests.contains("DELETE /store/p/a"), requests.toString());
+    }
+
+    @Test
+    @DisplayName("sends the length of each PUT and POST, also without a body")
+    void lengths() {
+        on(
+                "/",
+                exchange -> answer(
+                        exchange,
+                        exchange.getRequestHeaders().containsKey("Content-Length") ? 200 : 411,
+                        "<CopyObjectResult><UploadId>id</UploadId><ETag>tag</ETag></CopyObjectResult>"));
+        Bucket bucket = bucket();
+
+        put(bucket, 0);
+        put(bucket, (5 << 20) + 1);
+        bucket.copy("object", "copy");
+        bucket.delete(List.of("copy"));
+
+        assertEquals(7, requests.size(), requests::toString);
+    }
+
+    @Test
+    @DisplayName("lists for a reader who may not see uploads, and sends no change on its behalf")
+    void reader() {
+        on(
+                "/",
+                exchange -> answer(
+                        exchange,
+                        exchange.getRequestURI().toString().contains("uploads") ? 403 : 200,
+                        "<R><Contents><Key>p/f/c</Key><Size>2</Size></Contents><IsTruncated>false</IsTruncated></R>"));
+        Bucket reader = new ReadOnlyBucket(bucket());
+
+        assertEquals(List.of(new Bucket.Entry("c", 2)), reader.list("f/", ""));
+        assertFails(Kind.REFUSING, () -> put(reader, 1));
+        assertFails(Kind.REFUSING, () -> reader.copy("a", "b"));
+        assertFails(Kind.REFUSING, () -> reader.delete(List.of("a")));
+        assertEquals(1, requests.size());
+        assertFails(Kind.REFUSING, () -> bucket().list("f/", ""));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "other,1,,",
+        "x-amz-version-id,null,,",
+        "x-amz-version-id,v,,keeps versions",
+        "x-amz-version-id,v,<Status>Enabled</Status><Filter/>,",
+        "x-amz-version-id,v,<Status>Enabled</Status><Filter><Prefix>p/</Prefix></Filter>,",
+        "x-amz-version-id,v,<Status>Enabled</Status><Prefix>q/</Prefix>,keeps versions",
+        "x-amz-version-id,v,<Status>Enabled</Status><Filter><Tag><Key>k</Key></Tag></Filter>,keeps versions",
+        "x-amz-version-id,v,<Status>Disabled</Status><Filter/>,keeps versions",
+        "x-amz-expiration,expiry-date=soon,,expires the objects"
+    })
+    @DisplayName("warns of objects that expire, and of versions that no visible rule expires")
+    void warnings(String header, String value, String rule, String warning) {
+        on("/store/p/object", exchange -> {
+            exchange.getResponseHeaders().add(header, value);
+            answer(exchange, 200, "");
+        });
+        on(
+                "/",
+                exchange -> answer(
+                        exchange,
+                        rule == null ? 403 : 200,
+                        "<R><Rule>" + rule
+                                + "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration></Rule></R>"));
+
+        List<String> warnings = bucket().warningsAbout("object");
+
+        assertEquals(warning == null ? 0 : 1, warnings.size(), warnings::toString);
+        assertTrue(warnings.stream().allMatch(text -> text.contains(warning)), warnings::toString);
     }
 
     @Test

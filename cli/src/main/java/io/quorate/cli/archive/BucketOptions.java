@@ -15,6 +15,7 @@ import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.ReadOnlyBucket;
 import io.quorate.node.server.archive.Buckets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -101,8 +102,13 @@ final class BucketOptions {
         }
     }
 
-    /** Opens the bucket for the work. A fault of the bucket, or of an object in it, becomes the command's error. */
+    /** Like {@link #changing}, for work that only reads. */
     <T> T with(CliContext context, Function<Bucket, T> work) {
+        return changing(context, bucket -> work.apply(new ReadOnlyBucket(bucket)));
+    }
+
+    /** Opens the bucket for the work. A fault of the bucket, or of an object in it, becomes the command's error. */
+    <T> T changing(CliContext context, Function<Bucket, T> work) {
         try (Bucket bucket = Buckets.open(config(context), context.environment())) {
             return work.apply(bucket);
         } catch (BucketException | DamagedBaseException fault) {
@@ -124,8 +130,8 @@ final class BucketOptions {
                     case SLOW -> "try again; if it stays so, check the load of the store and the network";
                     case FULL -> "free or add space, or raise the bucket's quota";
                     case REFUSING ->
-                        "check the credentials, the region and this machine's clock; the user must be allowed to list,"
-                                + " read, write and delete";
+                        "check the credentials, the region and this machine's clock; the user must be allowed to list"
+                                + " and read, and a node also to write and delete";
                     case MISSING, DAMAGED, TWIN ->
                         "only the cluster may change or delete the objects; check the bucket's lifecycle rules";
                 };

@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
         header = "Try a bucket before a cluster uses it.",
         description = {
             "Makes each kind of request that a node makes, in a folder of its own, and deletes that folder.",
-            "Exit code 3 if one fails. Run it on a node's machine, as the node's user."
+            "Exit code 3 if one fails. It warns if the store expires objects, or keeps their versions for ever. Run it on a node's machine, as the node's user."
         })
 final class CheckVerb extends Verb {
     /** Large enough for an upload in parts. */
@@ -46,7 +46,7 @@ final class CheckVerb extends Verb {
 
     @Override
     public Integer call() {
-        return options.with(context, bucket -> {
+        return options.changing(context, bucket -> {
             step("connect", "ListBucket and s3:ListBucketMultipartUploads", 0, () -> bucket.list(folder, ""));
             try {
                 tryRequests(bucket);
@@ -79,6 +79,8 @@ final class CheckVerb extends Verb {
             bucket.copy(folder + "small", folder + "copy");
             expectBytes(bucket, "copy", 0, small);
         });
+        step("settings", "GetObject", 0, () -> bucket.warningsAbout(folder + "small")
+                .forEach(warning -> terminal().error("warning: " + warning)));
         step("delete", "DeleteObject and s3:AbortMultipartUpload", 0, () -> {
             // A node that dies leaves such an upload.
             try (Shelf.Upload unfinished = bucket.put(folder + "unfinished")) {

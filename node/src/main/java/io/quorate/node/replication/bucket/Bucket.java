@@ -42,6 +42,16 @@ public interface Bucket extends AutoCloseable {
      */
     List<Entry> list(String folder, String after);
 
+    /** Like {@link #list}, but it may leave out the remains of uploads. A store asks for a further right to show those. */
+    default List<Entry> listObjects(String folder, String after) {
+        return list(folder, after);
+    }
+
+    /** Sentences for people about the store's settings that would harm an archive, as far as this object shows them. */
+    default List<String> warningsAbout(String key) {
+        return List.of();
+    }
+
     void copy(String fromKey, String toKey);
 
     /** Deletes objects or remains of uploads, in any order. One that is missing is no failure. */
