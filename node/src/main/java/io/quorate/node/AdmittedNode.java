@@ -213,6 +213,7 @@ final class AdmittedNode {
                 directory.root(),
                 background,
                 () -> contacts.others().size() + 1);
+        time.followLife(() -> life.get().sinceMillis());
         FlightRecorder recorder = FlightRecorder.open(
                 loop, time, seams.disk(), directory.root(), settings.maxEventBytes(), background, seams.readExecutor());
         journal = new NodeJournal(loop, time, recorder, this::nameOf, this::offsetAt);
@@ -307,8 +308,8 @@ final class AdmittedNode {
                 host.replicas(),
                 questions(),
                 seams.prng()));
-        archiveWatch = archive.map(
-                part -> new ArchiveWatch(part, metadata(), host.replicas().reports(), () -> restores().flatMap(TopicRestores::trouble)));
+        archiveWatch = archive.map(part -> new ArchiveWatch(
+                part, metadata(), host.replicas().reports(), () -> restores().flatMap(TopicRestores::trouble)));
         restores = archive.map(found -> new TopicRestores(found, metadata(), this::followRegistry));
         usage = new UsageMeter(metadata, replicas, questions, warnings);
         security.measureWith(usage::totalsOf);

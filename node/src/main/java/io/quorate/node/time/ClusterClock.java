@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,6 +86,8 @@ public final class ClusterClock {
     private boolean isDisputed;
 
     private HeardClocks heard;
+
+    private LongSupplier lifeSinceMillis = () -> 0;
 
     /**
      * @param nodes supplies the current number of nodes, including this one
@@ -154,6 +157,21 @@ public final class ClusterClock {
         return heard.isMajority()
                 ? Math.max(0, steady.earliest(Math.min(heard.earlier() + passed, ahead + monotonic), monotonic))
                 : 0;
+    }
+
+    /** @param sinceMillis gives the time of the restore or recovery that has begun the cluster's life; 0 if none has */
+    public void followLife(LongSupplier sinceMillis) {
+        lifeSinceMillis = sinceMillis;
+    }
+
+    /**
+     * Returns the time at which a grace for clients begins at the earliest. A restore or a recovery skips time in which no client
+     * could act. Only a leader's decisions may depend on it, because the nodes can differ.
+     */
+    public long graceFromMillis() {
+        long since = lifeSinceMillis.getAsLong();
+        // The operator's machine may have had a wrong clock. That must not keep everything for years.
+        return since <= millis() + FUTURE_MILLIS ? since : millis() - (monotonicMillis() - startedAt);
     }
 
     /** Whether a majority of the clocks is heard, agrees, and has not just leapt. */

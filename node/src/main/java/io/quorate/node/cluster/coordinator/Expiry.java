@@ -32,7 +32,8 @@ final class Expiry {
         if (!group.members().isEmpty() || !group.staged().isEmpty()) {
             return 0;
         }
-        return (isDated(group) ? group.usedMillis() : time.millis()) + settings.expiryMillis();
+        return (isDated(group) ? Math.max(group.usedMillis(), time.graceFromMillis()) : time.millis())
+                + settings.expiryMillis();
     }
 
     private boolean isDated(Group group) {

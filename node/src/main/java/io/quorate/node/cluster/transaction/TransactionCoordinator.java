@@ -379,9 +379,11 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
     public void housekeep() {
         endings.keySet().forEach(this::finish);
         long earliest = time.earliestMillis();
+        long graceFrom = time.graceFromMillis();
         machine.all().stream()
                 .filter(id -> id.getUsedMs() > 0
-                        && earliest - id.getUsedMs() >= type.settings().expiryMillis()
+                        && earliest - Math.max(id.getUsedMs(), graceFrom)
+                                >= type.settings().expiryMillis()
                         && TransactionRules.isFinished(id))
                 .limit(MAX_EXPIRED_AT_ONCE)
                 .forEach(id -> log.submit(expiryOf(id), result -> {}));

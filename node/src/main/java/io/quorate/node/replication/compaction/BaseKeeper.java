@@ -180,7 +180,7 @@ public final class BaseKeeper {
         long since = replica.upkeep().recordsSinceMillis(active);
         long ageMillis = since == 0 ? 0 : context.time().millis() - since;
         boolean seals = settings.isPresent()
-                ? new Schedule(settings.get(), context.time().earliestMillis()).seals(active, ageMillis)
+                ? new Schedule(settings.get(), context.time()).seals(active, ageMillis)
                 : Schedule.seals(
                         active,
                         ageMillis,
@@ -457,7 +457,7 @@ public final class BaseKeeper {
         if (leading.trouble() != Obstacle.NONE || settings.isEmpty()) {
             return leading.trouble();
         }
-        if (!new Schedule(settings.get(), context.time().earliestMillis())
+        if (!new Schedule(settings.get(), context.time())
                 .isSureOf(context.time().millis())) {
             return Obstacle.NO_TIME;
         }
@@ -469,8 +469,7 @@ public final class BaseKeeper {
         Manifest manifest = replica.base().manifest();
         List<NodeId> absent = new ArrayList<>(members.notSweptTo(manifest.sweptOffset()));
         absent.removeAll(members.awaited());
-        return settings.filter(found ->
-                                new Schedule(found, context.time().earliestMillis()).awaitsConfirmation(manifest))
+        return settings.filter(found -> new Schedule(found, context.time()).awaitsConfirmation(manifest))
                         .isPresent()
                 ? absent
                 : List.of();

@@ -22,8 +22,9 @@ import java.util.List;
  * </pre>
  *
  * @param earliestMillis lower bound of the cluster's time; 0 if it is unknown, and then nothing is old
+ * @param graceFromMillis see {@link ClusterClock#graceFromMillis}
  */
-record Schedule(Compaction settings, long earliestMillis) {
+record Schedule(Compaction settings, long earliestMillis, long graceFromMillis) {
     private static final long LONGEST_SEGMENT_MILLIS = 24 * 3_600_000;
     private static final int SEGMENTS_PER_LAG = 8;
 
@@ -32,6 +33,10 @@ record Schedule(Compaction settings, long earliestMillis) {
 
     /** A manifest notes about this many confirmations within the time for which tombstones stay. */
     private static final int CONFIRMATIONS = 8;
+
+    Schedule(Compaction settings, ClusterClock time) {
+        this(settings, time.earliestMillis(), time.graceFromMillis());
+    }
 
     /** @param ageMillis of the first records of the active segment */
     boolean seals(SegmentInfo active, long ageMillis) {
@@ -114,7 +119,7 @@ record Schedule(Compaction settings, long earliestMillis) {
     }
 
     private boolean isExpired(Manifest.Confirmed confirmed) {
-        return isOlder(confirmed.millis(), settings.deleteRetentionMillis());
+        return isOlder(Math.max(confirmed.millis(), graceFromMillis), settings.deleteRetentionMillis());
     }
 
     /** Whether the last sweep has passed tombstones whose time has not begun. */

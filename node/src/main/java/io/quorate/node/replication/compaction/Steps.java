@@ -161,7 +161,7 @@ final class Steps {
     }
 
     private Optional<Schedule> schedule() {
-        return settings.get().map(found -> new Schedule(found, time.earliestMillis()));
+        return settings.get().map(found -> new Schedule(found, time));
     }
 
     /** Finds the next work that is due and possible. */
