@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
@@ -29,6 +30,7 @@ import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.bucket.PackCache;
+import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -36,6 +38,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -238,8 +241,6 @@ class ColdReadTest {
         assertEquals(1, await(findRecord(20)).value().orElseThrow().offset());
         assertEquals(1, await(findOffset(between)).value().offset());
         assertEquals(0, await(findOffset(1)).value().offset());
-        Append retry = cluster.append(TABLE, KeyedTopic.batch(1, 7, 0, "a=1"));
-        assertEquals(List.of(true, 0L), List.of(retry.duplicate, retry.baseOffset));
 
         node.bucketHangs = false;
         node.callsInBucket.forEach(Runnable::run);
@@ -326,17 +327,80 @@ class ColdReadTest {
         assertEquals(Optional.empty(), get("b").value().found());
     }
 
-    @Test
-    @DisplayName("a retry of one of them gets its first offset, and holds up no append while the bucket hangs")
-    void retry() {
-        cluster.append(TABLE, KeyedTopic.batch(1, 7, 0, "a=1"));
+    private Payload coldOriginal(String record) {
+        Payload original = KeyedTopic.batch(1, 7, 0, record);
+        cluster.append(TABLE, original);
         awaitCold();
         stopTiering();
+        return original;
+    }
+
+    private void endHang() {
+        node.bucketHangs = false;
+        node.callsInBucket.forEach(Runnable::run);
+    }
+
+    @Test
+    @DisplayName("a batch with their sequences is a duplicate only if the bucket shows the same records")
+    void reusedSequence() {
+        Payload original = coldOriginal("a=1");
+        archived.bucket.trouble = ArchiveTrouble.Kind.ABSENT;
+
+        Append blind = cluster.append(TABLE, original);
+        archived.bucket.trouble = null;
+        cluster.run(PackCache.PAUSE_MILLIS);
+        Append other = cluster.append(TABLE, KeyedTopic.batch(1, 7, 0, "a=2"));
+        Append encodedAnew = cluster.append(TABLE, KeyedTopic.batch(2, 7, 0, "a=1"));
+
+        assertFalse(other.duplicate || blind.duplicate);
+        assertEquals(Reason.OUT_OF_SEQUENCE, other.refusal.reason());
+        assertEquals(Reason.ARCHIVE_UNAVAILABLE, blind.refusal.reason());
+        assertTrue(blind.refusal.retryMayHelp(true));
+        assertEquals(List.of(true, 0L), List.of(encodedAnew.duplicate, encodedAnew.baseOffset));
+    }
+
+    @Test
+    @DisplayName("a retry of one of them holds up only the answers of its own session while the bucket hangs")
+    void retry() {
+        Payload original = coldOriginal("a=1");
         node.bucketHangs = true;
+        AppendTarget session = VirtualCluster.target(node, TABLE);
 
-        VirtualCluster.Append retry = cluster.append(TABLE, KeyedTopic.batch(1, 7, 0, "a=1"));
+        Append retry = VirtualCluster.send(session, original);
+        Append next = VirtualCluster.send(session, KeyedTopic.batch(1, 7, 1, "b=1"));
 
-        assertEquals(List.of(true, 0L), List.of(retry.duplicate, retry.baseOffset));
+        assertEquals(2, cluster.append(TABLE, KeyedTopic.batch(1, 8, 0, "c=1")).baseOffset);
+        assertTrue(cluster.append(TABLE, KeyedTopic.batch(2, 8, 0, "c=1")).duplicate);
+        assertFalse(retry.isAnswered() || next.isAnswered());
+        List<Long> answered = new ArrayList<>();
+        List.of(retry, next).forEach(append -> append.then(() -> answered.add(append.baseOffset)));
+        endHang();
+        cluster.await("the answers", next::isAnswered);
+        assertEquals(List.of(0L, 1L), answered);
+        assertEquals(List.of(true, false), List.of(retry.duplicate, next.duplicate));
+    }
+
+    @Test
+    @DisplayName("retries that wait for the bucket are bounded, give their room back, and end with the leadership")
+    void manyRetries() {
+        Payload original = coldOriginal("a=" + "x".repeat(50_000));
+        node.bucketHangs = true;
+        Supplier<Append> retry = () -> VirtualCluster.send(VirtualCluster.target(node, TABLE), original);
+
+        List<Append> retries = Stream.generate(retry).limit(100).toList();
+
         assertEquals(1, topic.write("b=1").baseOffset);
+        assertFalse(retries.get(80).isAnswered());
+        assertEquals(Reason.OVERLOADED, retries.get(99).refusal.reason());
+        endHang();
+        cluster.await("the answers", () -> retries.stream().allMatch(Append::isAnswered));
+        assertTrue(retries.get(80).duplicate);
+        node.bucketHangs = true;
+        Append last = retry.get();
+        cluster.run(100);
+        assertFalse(last.isAnswered());
+        node.stop(() -> {});
+        cluster.await("a refusal", last::isAnswered);
+        assertTrue(last.refusal.retryMayHelp(true));
     }
 }

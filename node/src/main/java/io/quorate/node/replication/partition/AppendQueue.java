@@ -9,10 +9,11 @@ import io.quorate.node.replication.transaction.TransactionTable;
 import io.quorate.raft.log.EntryId;
 import io.quorate.wire.BatchHeader;
 import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,8 @@ import org.slf4j.LoggerFactory;
  *   [index 71, s1] [index 72, s2] [duplicate of 71, s3] [refused, s1] [index 73, s2]
  *    └ answered when 71 is applied  └ each waits for the earlier ones, so every sender is answered in order
  * </pre>
+ *
+ * <p>A retry that waits for the bucket steps aside, and so do the later appends of its sender. Other senders go on.
  *
  * <p>The queue also checks producer sequences against both applied and proposed batches. So a batch that is sent again
  * while it is under way is never appended twice. Event loop only.
@@ -40,13 +43,30 @@ final class AppendQueue {
     /** One append session. Its appends are answered in order. */
     static final class Sender {
         private int unanswered;
+
+        /** The appends that have left the queue, behind a retry that waits for the bucket. */
+        private final ArrayDeque<Waiting> aside = new ArrayDeque<>(0);
+    }
+
+    /** A batch that waits for the comparison with its original. */
+    interface Retry {
+        /** Lets other senders pass it, and charges it to this budget instead. Returns false if that has no room. */
+        boolean stepAside(Budget room);
+
+        /** Takes the refusal, or nothing if the batch is a duplicate. */
+        void settle(Optional<Refusal> refusal);
     }
 
     /** An append under way, or an answer that waits for earlier ones. */
     private static final class Waiting {
         final Sender sender;
         final AppendListener listener;
-        final int chargedBytes;
+        int chargedBytes;
+
+        /** Null unless this is a retry that has stepped aside. It is then charged here. */
+        @Nullable
+        Budget coldRoom;
+
         /** The append is answered when this index is applied. */
         final long index;
 
@@ -85,6 +105,10 @@ final class AppendQueue {
             this.producerId = proposed == null ? 0 : proposed.producerId();
         }
 
+        boolean holdsUpOthers() {
+            return unconfirmed && coldRoom == null;
+        }
+
         /** Only for a proposal. */
         BatchHeader header() {
             return Objects.requireNonNull(proposed);
@@ -95,6 +119,9 @@ final class AppendQueue {
     private final TransactionTable transactions;
     private final Budget budget;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
+    /** The senders that have appends aside. */
+    private final Set<Sender> delayed = new LinkedHashSet<>(0);
+
     /** Proposals of idempotent producers that are not applied yet, oldest first. */
     private final ByProducer<Waiting> proposals = new ByProducer<>();
 
@@ -107,10 +134,6 @@ final class AppendQueue {
         this.applied = applied;
         this.transactions = transactions;
         this.budget = budget;
-    }
-
-    boolean isEmpty() {
-        return waiting.isEmpty();
     }
 
     /** Returns the header with its full sequence, as the other methods need it. That of an idempotency key is 0. */
@@ -203,17 +226,32 @@ final class AppendQueue {
         }
     }
 
-    /**
-     * Adds a batch that is a duplicate if it has the records of its original. It keeps its memory until it is answered.
-     *
-     * @return takes the refusal, or nothing if the batch is a duplicate
-     */
-    Consumer<Optional<Refusal>> addRetry(Sender sender, AppendListener listener, int sizeBytes, long baseOffset) {
+    /** Adds a batch that is a duplicate if it has the records of its original. It keeps its memory until it is answered. */
+    Retry addRetry(Sender sender, AppendListener listener, int sizeBytes, long baseOffset) {
         Waiting append =
                 new Waiting(sender, listener, OVERHEAD_BYTES + sizeBytes, lastIndex(), baseOffset, true, null, null);
         append.unconfirmed = true;
         add(append);
-        return refusal -> settle(append, refusal.orElse(null));
+        return new Retry() {
+            @Override
+            public boolean stepAside(Budget room) {
+                int bytes = CONFLICT_BYTES + sizeBytes;
+                if (!room.admits(bytes)) {
+                    return false;
+                }
+                budget.giveBack(append.chargedBytes);
+                room.take(bytes);
+                append.chargedBytes = bytes;
+                append.coldRoom = room;
+                completeUpTo(appliedIndex, ledGeneration);
+                return true;
+            }
+
+            @Override
+            public void settle(Optional<Refusal> refusal) {
+                AppendQueue.this.settle(append, refusal.orElse(null));
+            }
+        };
     }
 
     /** Refuses when the sender's earlier appends have been answered. */
@@ -257,6 +295,10 @@ final class AppendQueue {
     private void settle(Waiting append, @Nullable Refusal answer) {
         append.refusal = answer;
         append.unconfirmed = false;
+        ArrayDeque<Waiting> aside = append.sender.aside;
+        while (!aside.isEmpty() && !aside.peek().unconfirmed) {
+            answer(pollAside(append.sender), ledGeneration);
+        }
         completeUpTo(appliedIndex, ledGeneration);
     }
 
@@ -274,30 +316,63 @@ final class AppendQueue {
     void completeUpTo(long index, long generation) {
         appliedIndex = index;
         ledGeneration = generation;
-        while (!waiting.isEmpty() && waiting.peek().index <= index && !waiting.peek().unconfirmed) {
+        while (!waiting.isEmpty()
+                && waiting.peek().index <= index
+                && !waiting.peek().holdsUpOthers()) {
             Waiting append = poll();
-            Refusal refusal = append.refusal;
-            if (refusal != null) {
-                tell(append.listener, l -> l.onRefused(refusal));
+            if (append.unconfirmed || !append.sender.aside.isEmpty()) {
+                putAside(append);
             } else {
-                tell(append.listener, l -> l.onCommitted(append.baseOffset, generation, append.duplicate));
+                answer(append, generation);
             }
+        }
+    }
+
+    private void putAside(Waiting append) {
+        if (append.coldRoom == null && append.chargedBytes > CONFLICT_BYTES) {
+            // Only its answer is left.
+            budget.giveBack(append.chargedBytes - CONFLICT_BYTES);
+            append.chargedBytes = CONFLICT_BYTES;
+        }
+        append.sender.aside.add(append);
+        delayed.add(append.sender);
+    }
+
+    private Waiting pollAside(Sender sender) {
+        if (sender.aside.size() == 1) {
+            delayed.remove(sender);
+        }
+        return sender.aside.remove();
+    }
+
+    private void answer(Waiting append, long generation) {
+        release(append);
+        Refusal refusal = append.refusal;
+        if (refusal != null) {
+            tell(append.listener, l -> l.onRefused(refusal));
+        } else {
+            tell(append.listener, l -> l.onCommitted(append.baseOffset, generation, append.duplicate));
         }
     }
 
     /** Refuses all waiting appends, because their outcome is now unknown. */
     void abandon(Refusal leadershipLost) {
-        while (!waiting.isEmpty()) {
-            Waiting append = poll();
+        while (!delayed.isEmpty() || !waiting.isEmpty()) {
+            Waiting append =
+                    delayed.isEmpty() ? poll() : pollAside(delayed.iterator().next());
+            release(append);
             Refusal refusal = append.refusal != null && !append.conflict ? append.refusal : leadershipLost;
             tell(append.listener, l -> l.onRefused(refusal));
         }
     }
 
+    private void release(Waiting append) {
+        append.sender.unanswered--;
+        Objects.requireNonNullElse(append.coldRoom, budget).giveBack(append.chargedBytes);
+    }
+
     private Waiting poll() {
         Waiting append = waiting.removeFirst();
-        append.sender.unanswered--;
-        budget.giveBack(append.chargedBytes);
         if (append.producerId != 0) {
             proposals.removeOldest(append.producerId);
         }

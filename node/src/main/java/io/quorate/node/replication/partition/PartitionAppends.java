@@ -272,14 +272,15 @@ final class PartitionAppends {
             return;
         }
         Refusal reused = PartitionRefusals.reusedSequence(header, baseOffset, queue.nextSequence(header));
-        Consumer<Optional<Refusal>> settle = queue.addRetry(sender, listener, batch.size(), baseOffset);
+        AppendQueue.Retry queued = queue.addRetry(sender, listener, batch.size(), baseOffset);
         retries.compare(
                 batch,
                 baseOffset,
                 header.recordCount(),
+                queued::stepAside,
                 found -> found.ifOkOrElse(
-                        same -> settle.accept(same ? Optional.empty() : Optional.of(reused)),
-                        failure -> settle.accept(Optional.of(failure))));
+                        same -> queued.settle(same ? Optional.empty() : Optional.of(reused)),
+                        failure -> queued.settle(Optional.of(failure))));
     }
 
     private BatchHeader verify(Payload batch) throws InvalidBatchException {

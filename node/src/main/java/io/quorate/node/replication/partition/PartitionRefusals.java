@@ -283,6 +283,14 @@ public final class PartitionRefusals {
                 .retryAfter(SHORTAGE_RETRY_MILLIS);
     }
 
+    static Refusal tooManyColdRetries(Budget retries) {
+        return Refusal.of(
+                        Reason.OVERLOADED,
+                        "this node has " + retries.used() + " bytes of retries that wait for their originals in the"
+                                + " archive, and its limit is " + retries.limit() + "; send the batch again later")
+                .retryAfter(SHORTAGE_RETRY_MILLIS);
+    }
+
     static Refusal keysNotIndexed(GroupName group) {
         return Refusal.of(
                         Reason.OVERLOADED,

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.replica.ReplicaContext.ArchiveAccess;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.CodecUnavailableException;
 import io.quorate.wire.InvalidBatchException;
@@ -13,23 +15,28 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares a batch with the one that has its sequences in the log. A client may give a sequence to other records after
  * a lost answer, as KafkaJS does. To call those a duplicate would acknowledge records that are not stored.
  *
  * <p>Timestamps and encoding do not count, since some clients encode each attempt anew. A trimmed original cannot be
- * compared, so its retry is believed. So is that of an original in the bucket, for which no append
- * may wait. Below the floor, the records that are left are compared. Event loop only; the
- * read thread reads and decodes.
+ * compared, so its retry is believed. Below the floor, the records that are left are compared. Event loop only; other
+ * threads read and decode.
  *
  * <p>All later appends wait for a comparison, and clients that wait too long send their retries again. So the retries
  * that have gathered are compared in one round, in which each original is read once. With a read for each retry, a
  * slow disk would never catch up.
+ *
+ * <p>A retry whose original is only in the bucket moves to a second check, for which only its own session waits.
  */
 final class RetryCheck {
-    private record Retry(Payload batch, long baseOffset, int count, Consumer<Result<Boolean>> answer) {}
+    private record Retry(
+            Payload batch, long baseOffset, int count, Predicate<Budget> stepAside, Consumer<Result<Boolean>> answer) {}
 
     private final PartitionReplica partition;
     private final PartitionLog log;
@@ -39,9 +46,19 @@ final class RetryCheck {
     /** The rest of the present round, by offset. */
     private final ArrayDeque<Retry> round = new ArrayDeque<>(0);
 
+    private final boolean isCold;
+
+    /** The second check; null until a retry needs it. */
+    private @Nullable RetryCheck cold;
+
     private boolean comparing;
 
     RetryCheck(PartitionReplica partition) {
+        this(partition, false);
+    }
+
+    private RetryCheck(PartitionReplica partition, boolean isCold) {
+        this.isCold = isCold;
         this.partition = partition;
         this.log = partition.log();
     }
@@ -54,9 +71,14 @@ final class RetryCheck {
                 .isPresent();
     }
 
-    /** Answers whether one batch of the log has these records at this offset. */
-    void compare(Payload batch, long baseOffset, int count, Consumer<Result<Boolean>> answer) {
-        waiting.add(new Retry(batch, baseOffset, count, answer));
+    /**
+     * Answers whether one batch of the log has these records at this offset.
+     *
+     * @param stepAside see {@link AppendQueue.Retry#stepAside}
+     */
+    void compare(
+            Payload batch, long baseOffset, int count, Predicate<Budget> stepAside, Consumer<Result<Boolean>> answer) {
+        waiting.add(new Retry(batch, baseOffset, count, stepAside, answer));
         step();
     }
 
@@ -65,22 +87,38 @@ final class RetryCheck {
         log.forget(step);
         waiting.clear();
         round.clear();
+        if (cold != null) {
+            cold.abandon();
+        }
     }
 
     void step() {
         while (!comparing && (!round.isEmpty() || beginRound())) {
             Retry retry = round.element();
-            if (retry.baseOffset() + retry.count() <= log.startOffset()
-                    || log.isCold(Math.max(retry.baseOffset(), log.startOffset()))) {
+            long offset = Math.max(retry.baseOffset(), log.startOffset());
+            Optional<ArchiveAccess> archive = partition.replica().context().archive();
+            if (retry.baseOffset() + retry.count() <= offset) {
                 round.remove().answer().accept(new Result.Ok<>(true));
             } else if (partition.replica().isBeingReplaced()) {
                 round.remove().answer().accept(new Result.Refused<>(PartitionRefusals.catchingUp(partition.name())));
             } else if (retry.baseOffset() < log.baseFloor()
                     && partition.replica().isBehindBase()) {
                 round.remove().answer().accept(new Result.Refused<>(PartitionRefusals.behindBase(partition.name())));
-            } else if (!readFrom(Math.max(retry.baseOffset(), log.startOffset()))) {
+            } else if (!isCold && archive.isPresent() && log.isCold(offset)) {
+                moveToCold(round.remove(), archive.get().retries());
+            } else if (!readFrom(offset)) {
                 return;
             }
+        }
+    }
+
+    private void moveToCold(Retry retry, Budget room) {
+        if (retry.stepAside().test(room)) {
+            cold = cold == null ? new RetryCheck(partition, true) : cold;
+            cold.waiting.add(retry);
+            cold.step();
+        } else {
+            retry.answer().accept(new Result.Refused<>(PartitionRefusals.tooManyColdRetries(room)));
         }
     }
 
@@ -141,7 +179,7 @@ final class RetryCheck {
         return new Result.Ok<>(verdicts);
     }
 
-    /** Runs on the read thread, where an exception would fail the replica. */
+    /** Runs on a thread for reads, where an exception would fail the replica. */
     private static Result<Boolean> compare(Retry retry, StoredBatch original, boolean isPacked) {
         if (isPacked && original.baseOffset() >= retry.baseOffset() + retry.count()) {
             return new Result.Ok<>(true);

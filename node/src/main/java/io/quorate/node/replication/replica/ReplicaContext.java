@@ -71,13 +71,26 @@ public record ReplicaContext(
      *
      * @param turns limits the chunks that are read from the bucket at once
      * @param searches limits the searches that wait for the bucket
+     * @param retries limits the bytes of the batches that wait for their originals in the bucket
      */
     public record ArchiveAccess(
-            ArchiveSetup setup, SegmentUpkeep.Archived archived, PackCache cache, ReadTurns turns, Budget searches) {
+            ArchiveSetup setup,
+            SegmentUpkeep.Archived archived,
+            PackCache cache,
+            ReadTurns turns,
+            Budget searches,
+            Budget retries) {
         private static final int MAX_SEARCHES = 256;
+        private static final int MAX_RETRY_BYTES = 4 << 20;
 
         public ArchiveAccess(ArchiveSetup setup, SegmentUpkeep.Archived archived, Clock clock, int maxBatchBytes) {
-            this(setup, archived, new PackCache(setup, clock), new ReadTurns(maxBatchBytes), new Budget(MAX_SEARCHES));
+            this(
+                    setup,
+                    archived,
+                    new PackCache(setup, clock),
+                    new ReadTurns(maxBatchBytes),
+                    new Budget(MAX_SEARCHES),
+                    new Budget(MAX_RETRY_BYTES));
         }
     }
 
