@@ -52,7 +52,6 @@ public final class LogStore implements AutoCloseable {
     private static final RecoveryReport WITHOUT_FILES = new RecoveryReport(false, 0, -1, false, 0, 0, 0, 0);
 
     private final Path directory;
-    private final LogStoreConfig config;
     private final Journal journal;
     private final StoreFiles files;
     private final StoreWrites writes;
@@ -71,7 +70,6 @@ public final class LogStore implements AutoCloseable {
             Journal journal)
             throws IOException {
         this.directory = directory;
-        this.config = config;
         this.journal = journal;
         this.files = new StoreFiles(disk, directory, identity, config, executor, journal);
         this.writes = new StoreWrites(files, journal, config);
@@ -267,7 +265,7 @@ public final class LogStore implements AutoCloseable {
 
     /** Creates a scrub, which verifies the sealed segments. */
     public Scrub newScrub() {
-        return new Scrub(() -> files.aliveIfMade().map(Open::segments), config, damage::note);
+        return files.newScrub();
     }
 
     /**

@@ -2,14 +2,19 @@
 package io.quorate.logstore;
 
 import io.quorate.logstore.internal.format.FrameReader;
+import io.quorate.logstore.internal.format.Scratches;
 import io.quorate.logstore.internal.format.Segment;
 import io.quorate.logstore.internal.format.SegmentHeader;
 import io.quorate.logstore.internal.format.SegmentList;
 import io.quorate.logstore.internal.format.SegmentScan;
 import io.quorate.logstore.internal.format.SegmentTally;
+import io.quorate.logstore.internal.format.UncachedFile;
 import io.quorate.logstore.internal.log.SegmentFiles;
 import io.quorate.logstore.internal.log.SharedSegments;
+import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.io.DiskFile;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -19,12 +24,17 @@ import org.jspecify.annotations.Nullable;
  * Reads the sealed segments of a log in small steps, to find silent damage before the entries are needed. It verifies
  * every frame, and each segment's digest. Damage appears in {@link LogStore#damage}. One thread at a time may scrub,
  * while other threads use the store.
+ *
+ * <p>It reads past the operating system's cache, which may still have the right bytes of a rotten block. On a file system without
+ * direct I/O it cannot: Java has no other way to bypass that cache, or to empty it.
  */
 public final class Scrub {
     private static final int BUFFER_BYTES = 64 << 10;
 
     private final Supplier<Optional<SharedSegments>> logs;
     private final LogStoreConfig config;
+    private final Disk disk;
+    private final Scratches scratches;
     private final BiConsumer<SharedSegments, Damage> onDamage;
 
     /** The segment that is being verified; null between two segments. */
@@ -36,10 +46,22 @@ public final class Scrub {
     /** A segment of {@code log}, with the tally of its frames that are verified so far. */
     private record Cursor(SharedSegments log, Segment segment, SegmentTally tally) {}
 
-    Scrub(Supplier<Optional<SharedSegments>> logs, LogStoreConfig config, BiConsumer<SharedSegments, Damage> onDamage) {
+    Scrub(
+            Supplier<Optional<SharedSegments>> logs,
+            LogStoreConfig config,
+            Disk disk,
+            Scratches scratches,
+            BiConsumer<SharedSegments, Damage> onDamage) {
         this.logs = logs;
         this.config = config;
+        this.disk = disk;
+        this.scratches = scratches;
         this.onDamage = onDamage;
+    }
+
+    /** Opens another file on the log's file system, to read it as this scrub reads segments. Close it exactly once. */
+    public DiskFile openUncached(Disk owner, Path path) throws IOException {
+        return UncachedFile.open(owner, path, scratches);
     }
 
     /**
@@ -80,8 +102,10 @@ public final class Scrub {
     private ScrubStep read(SharedSegments log, Segment segment, SegmentTally tally, int maxBytes) throws IOException {
         long start = tally.extent().end();
         long end = segment.extent().end();
-        try (SegmentFiles.Handle handle = log.acquire(segment)) {
-            FrameReader reader = new FrameReader(segment.path(), handle.file(), segment.seed(), BUFFER_BYTES);
+        // The handle keeps a trim from recycling the file during the read.
+        try (SegmentFiles.Handle held = log.acquire(segment);
+                DiskFile file = openUncached(disk, segment.path())) {
+            FrameReader reader = new FrameReader(segment.path(), file, segment.seed(), BUFFER_BYTES);
             while (tally.extent().end() < end && tally.extent().end() - start < maxBytes) {
                 long position = tally.extent().end();
                 if (reader.look(position, end) != FrameReader.Look.FRAME

@@ -107,6 +107,10 @@ final class StoreFiles {
         return directory;
     }
 
+    Scrub newScrub() {
+        return new Scrub(() -> aliveIfMade().map(Open::segments), config, disk, writer.scratches(), damage::note);
+    }
+
     Repair repairOf(Open now) {
         return new Repair(
                 disk,

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -49,6 +50,7 @@ public final class Volumes implements BeforeAllCallback, AfterAllCallback {
     }
 
     private final Map<Volume, Path> mounted = new EnumMap<>(Volume.class);
+    private final Map<Volume, Path> images = new EnumMap<>(Volume.class);
     private Path root;
 
     @Override
@@ -64,6 +66,11 @@ public final class Volumes implements BeforeAllCallback, AfterAllCallback {
             mounted.put(volume, mount(volume));
         }
         return Files.createTempDirectory(mounted.getOrDefault(volume, root), "test");
+    }
+
+    /** The file that has the blocks of a mounted volume; empty if it has none. */
+    public Optional<Path> imageOf(Volume volume) {
+        return Optional.ofNullable(images.get(volume));
     }
 
     private Path mount(Volume volume) throws IOException {
@@ -91,6 +98,7 @@ public final class Volumes implements BeforeAllCallback, AfterAllCallback {
         command.add(image.toString());
         Ran format = run(command);
         assertEquals(0, format.exitCode(), format.output());
+        images.put(volume, image);
         return image;
     }
 

@@ -455,6 +455,13 @@ public final class SimulatedDisk implements TamperableDisk {
         }
     }
 
+    /** Damages a forced byte so that only a direct read sees it, until the power fails. */
+    public void rotBelowCache(Path path, int position) {
+        synchronized (platter) {
+            platter.seen.get(path).rotBelowCache(position);
+        }
+    }
+
     /** Durably removes a file, unnoticed by the code under test. */
     @Override
     public void lose(Path path) {

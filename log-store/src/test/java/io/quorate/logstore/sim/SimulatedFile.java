@@ -287,6 +287,12 @@ final class SimulatedFile {
         return isForced && spoilt.add(block);
     }
 
+    /** Changes a forced byte on the medium, while the system's cache keeps the right one. */
+    void rotBelowCache(int position) {
+        durable.set(position, (byte) ~durable.get(position));
+        lost.set(position / SECTOR_BYTES);
+    }
+
     boolean isRotten() {
         return !seenRot.isEmpty() || !durableRot.isEmpty() || !spoilt.isEmpty();
     }

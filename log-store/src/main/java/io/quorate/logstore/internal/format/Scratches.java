@@ -5,7 +5,7 @@ import java.util.ArrayDeque;
 
 /**
  * Lends the buffers for uncached reads. A start recovers thousands of logs, and direct buffers are freed only by a
- * garbage collection. The pool has as many buffers as logs were recovered at the same time. Thread-safe.
+ * garbage collection. The pool has as many buffers as logs were recovered or scrubbed at the same time. Thread-safe.
  */
 public final class Scratches {
     private final int blockBytes;
@@ -14,6 +14,10 @@ public final class Scratches {
     /** @param blockBytes see {@link UncachedFile.Scratch#Scratch} */
     public Scratches(int blockBytes) {
         this.blockBytes = blockBytes;
+    }
+
+    boolean isDirect() {
+        return blockBytes > 0;
     }
 
     public synchronized UncachedFile.Scratch borrow() {

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A read-only file that bypasses the operating system's cache. After a failed force, the cache may hold bytes that
- * never reached the disk, and recovery must not take them for durable. A {@link Scratch} buffer allows reads of any
+ * never reached the disk, and recovery must not take them for durable. It also hides rot from a scrub.
+ * A {@link Scratch} buffer allows reads of any
  * position and size. Not thread-safe.
  */
 public final class UncachedFile implements DiskFile {
@@ -19,8 +20,10 @@ public final class UncachedFile implements DiskFile {
 
     private final DiskFile direct;
     private final Scratch scratch;
+    private final Runnable onClosed;
 
-    private UncachedFile(DiskFile direct, Scratch scratch) {
+    private UncachedFile(DiskFile direct, Scratch scratch, Runnable onClosed) {
+        this.onClosed = onClosed;
         this.direct = direct;
         this.scratch = scratch;
     }
@@ -71,7 +74,17 @@ public final class UncachedFile implements DiskFile {
     }
 
     public static DiskFile open(Disk disk, Path path, Scratch scratch) throws IOException {
-        return scratch.blockBytes == 0 ? disk.open(path) : new UncachedFile(disk.openDirect(path), scratch);
+        return scratch.blockBytes == 0 ? disk.open(path) : new UncachedFile(disk.openDirect(path), scratch, () -> {});
+    }
+
+    /** Opens a file that borrows its buffer. Close it exactly once. */
+    public static DiskFile open(Disk disk, Path path, Scratches pool) throws IOException {
+        if (!pool.isDirect()) {
+            return disk.open(path);
+        }
+        DiskFile direct = disk.openDirect(path);
+        Scratch scratch = pool.borrow();
+        return new UncachedFile(direct, scratch, () -> pool.giveBack(scratch));
     }
 
     @Override
@@ -115,6 +128,7 @@ public final class UncachedFile implements DiskFile {
 
     @Override
     public void close() throws IOException {
+        onClosed.run();
         direct.close();
     }
 }

@@ -4,6 +4,7 @@ package io.quorate.node.replication.base;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.Scrub;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.BadBlocks;
 import io.quorate.logstore.io.Disk;
@@ -44,9 +45,25 @@ public record DirectoryShelf(Disk disk, Path directory) implements Shelf {
 
     @Override
     public Download open(String name) {
+        return open(name, Disk::open);
+    }
+
+    /** Like {@link FileCopy#readPiece}, but past the operating system's cache. Returns only the size of the piece. */
+    public int scrubPiece(Scrub scrub, BaseFile file, long position, int maxBytes) {
+        String name = file.name();
+        try (BlockReader reader = new BlockReader(name, pathOf(name), open(name, scrub::openUncached))) {
+            return reader.intactBlocks(position, FileCopy.pieceLength(file, position, maxBytes)).length;
+        }
+    }
+
+    private interface Opener {
+        DiskFile open(Disk disk, Path path) throws IOException;
+    }
+
+    private Download open(String name, Opener opener) {
         Path path = pathOf(name);
         try {
-            return new Reading(disk.open(path), path);
+            return new Reading(opener.open(disk, path), path);
         } catch (IOException e) {
             // Asked only now, because another thread may just have deleted the file.
             throw isMissing(path)

@@ -34,7 +34,7 @@ public final class FileCopy implements AutoCloseable {
         }
     }
 
-    private static int pieceLength(BaseFile file, long position, int maxBytes) {
+    static int pieceLength(BaseFile file, long position, int maxBytes) {
         return (int) Math.min(file.bytes() - position, Math.max(Blocks.BYTES, maxBytes - maxBytes % Blocks.BYTES));
     }
 

@@ -24,9 +24,9 @@ public final class DiskWarnings {
             if (config.directIo() && disk.directBlockBytes(directory.root()) == 0) {
                 warnings.raise(
                         "disk.direct",
-                        "writes through the operating system's cache, because the file system has no direct I/O: use"
-                                + " ext4 or XFS, or set log.direct_io to false; reboot the machine after a failed"
-                                + " flush");
+                        "writes and scrubs through the operating system's cache, because the file system has"
+                                + " no direct I/O: use ext4 or XFS, or set log.direct_io to false; reboot the machine"
+                                + " after a failed flush");
             }
         } catch (IOException failed) {
             warnings.raise(

@@ -8,7 +8,7 @@ import io.quorate.node.api.ClusterView.ScrubView;
 import io.quorate.node.replication.base.Base;
 import io.quorate.node.replication.base.BaseFile;
 import io.quorate.node.replication.base.DamagedBaseException;
-import io.quorate.node.replication.base.FileCopy;
+import io.quorate.node.replication.base.DirectoryShelf;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.disk.GroupCommit;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -17,6 +17,7 @@ import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -220,11 +221,12 @@ public final class Scrubber {
             return;
         }
         long position = basePosition;
+        DirectoryShelf shelf = (DirectoryShelf) base.shelf();
+        Scrub current = Objects.requireNonNull(scrub);
         replica.access()
                 .offload(
                         backgroundExecutor,
-                        log -> FileCopy.readPiece(base.shelf(), file, position, ScrubPace.STEP_BYTES)
-                                .size(),
+                        log -> shelf.scrubPiece(current, file, position, ScrubPace.STEP_BYTES),
                         bytes -> onBaseStep(replica, bytes, position + bytes == file.bytes()),
                         fault -> {
                             if (fault instanceof DamagedBaseException damage) {
