@@ -19,11 +19,12 @@ import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 @DisplayName("A scrub on a real file system")
 @Tag("filesystems")
@@ -32,6 +33,10 @@ class ScrubOnVolumesTest {
     static final Volumes VOLUMES = new Volumes();
 
     private static final String TEXT = "these bytes will rot";
+
+    static Stream<Volume> volumes() {
+        return Stream.of(Volume.values()).filter(Volume::isTried);
+    }
 
     private static Optional<Damage> scrub(LogStore store) {
         Scrub scrub = store.newScrub();
@@ -57,7 +62,7 @@ class ScrubOnVolumesTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("volumes")
     @DisplayName("finds rot in the medium, also while the cache has the right bytes:")
     void findsRot(Volume volume) throws IOException {
         Path root = VOLUMES.directoryOn(volume);

@@ -168,6 +168,9 @@ public enum Feature {
      */
     DECLARED_TOPICS(3),
 
+    /** The marks of new packs have the timestamps of records. Such packs, and their manifests, have version 2. */
+    RECORD_TIMES_IN_PACKS(4),
+
     /** A node lists its consumer groups in pages. Peers ask for pages before this is on: an older node sends all groups. */
     PAGES_OF_GROUPS(4);
 

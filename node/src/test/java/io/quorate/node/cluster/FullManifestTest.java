@@ -45,6 +45,7 @@ class FullManifestTest {
                         at + 1,
                         1 << 20,
                         1,
+                        true,
                         1,
                         1,
                         0,

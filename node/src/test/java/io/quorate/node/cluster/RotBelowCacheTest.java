@@ -11,10 +11,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("Rot that the operating system's cache hides")
+@Tag("tables")
 class RotBelowCacheTest {
     @ParameterizedTest(name = "in a {0}, with blocks of {1} bytes")
     @CsvSource({".log, 512", ".log, 4096", ".pack, 512", ".pack, 4096"})

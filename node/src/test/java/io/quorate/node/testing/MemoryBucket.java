@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** A bucket in memory that fails on demand. */
 public final class MemoryBucket implements Bucket {
@@ -27,6 +28,7 @@ public final class MemoryBucket implements Bucket {
     public final AtomicInteger puts = new AtomicInteger();
     public final AtomicInteger gets = new AtomicInteger();
     public final AtomicInteger lists = new AtomicInteger();
+    public final AtomicLong readBytes = new AtomicLong();
 
     private final String url;
 
@@ -83,6 +85,7 @@ public final class MemoryBucket implements Bucket {
     public byte[] get(String key, long position, int length) {
         byte[] object = find(key);
         gets.incrementAndGet();
+        readBytes.addAndGet(Math.max(0, Math.min(length, object.length - position)));
         return Arrays.copyOfRange(
                 object, (int) Math.min(object.length, position), (int) Math.min(object.length, position + length));
     }

@@ -4,6 +4,7 @@ package io.quorate.node.replication.archive;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.BucketShelf;
@@ -41,6 +42,10 @@ final class Leadership {
 
     long term() {
         return term;
+    }
+
+    boolean writesRecordTimes() {
+        return replica.context().features().isOn(Feature.RECORD_TIMES_IN_PACKS);
     }
 
     int pieceBytes() {

@@ -27,6 +27,7 @@ final class PackUpload {
 
     private final Leadership leader;
     private final Location at;
+    private final boolean hasRecordTimes;
     private final Optional<Outcomes> outcomes;
     private final Consumer<Pack> onDone;
     private final Consumer<StorageException> onFailed;
@@ -43,6 +44,7 @@ final class PackUpload {
             Consumer<StorageException> onFailed) {
         this.leader = leader;
         this.at = at;
+        this.hasRecordTimes = outcomes.isPresent() && leader.writesRecordTimes();
         this.outcomes = outcomes;
         this.onDone = onDone;
         this.onFailed = onFailed;
@@ -76,7 +78,7 @@ final class PackUpload {
     }
 
     private Optional<Pack> write(Piece piece) {
-        PackWriter pack = writer == null ? new PackWriter(leader.shelf(), at) : writer;
+        PackWriter pack = writer == null ? new PackWriter(leader.shelf(), at, hasRecordTimes) : writer;
         writer = pack;
         for (LogEntry entry : piece.entries()) {
             if (entry.type() == EntryType.RECORDS) {

@@ -117,6 +117,26 @@ public record Base(Shelf shelf, Manifest manifest) {
     }
 
     /**
+     * Like {@link #read}, but passes the batches that the marks show to be older than a time.
+     *
+     * @param pack the first one that ends after the offset
+     * @param maxBytes 0 for the batches of one mark
+     * @return empty only if the rest of the pack is older
+     */
+    public List<StoredBatch> readSince(Pack pack, long fromOffset, long millis, boolean byAppendTime, int maxBytes) {
+        if (!byAppendTime && !pack.hasRecordTimes()) {
+            // Any batch may match, so it pays to read ahead.
+            return PackReader.read(shelf, pack, fromOffset, maxBytes);
+        }
+        try (PackReader reader = new PackReader(shelf, pack)) {
+            return reader.readSince(
+                    fromOffset,
+                    mark -> (byAppendTime ? mark.maxAppendMillis() : mark.maxRecordMillis()) >= millis,
+                    maxBytes);
+        }
+    }
+
+    /**
      * Where the batches up to a generation end, and where the next batch begins. The records in between are removed, and
      * their generation is unknown.
      */

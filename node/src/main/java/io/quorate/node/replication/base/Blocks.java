@@ -38,9 +38,13 @@ public final class Blocks {
     }
 
     static byte[] head(String magic) {
+        return head(magic, VERSION);
+    }
+
+    static byte[] head(String magic, int version) {
         return ByteBuffer.allocate(HEAD_BYTES)
                 .put(magic.getBytes(StandardCharsets.US_ASCII))
-                .putInt(VERSION)
+                .putInt(version)
                 .array();
     }
 

@@ -311,7 +311,9 @@ public record Manifest(
     }
 
     public Payload encode() {
-        ByteBuffer out = ByteBuffer.allocate(encodedBytes()).put(Blocks.head(MAGIC));
+        // A release that knows only version 1 would misread the rows of later packs.
+        int version = packs.stream().anyMatch(Pack::hasRecordTimes) ? 2 : 1;
+        ByteBuffer out = ByteBuffer.allocate(encodedBytes()).put(Blocks.head(MAGIC, version));
         name.write(out);
         predecessor.write(out);
         out.putLong(lastEntry.term()).putLong(lastEntry.index());
@@ -349,9 +351,9 @@ public record Manifest(
         try {
             byte[] head = new byte[Blocks.HEAD_BYTES];
             in.get(head);
-            if (!Arrays.equals(head, Blocks.head(MAGIC))) {
+            if (!Arrays.equals(head, Blocks.head(MAGIC, 1)) && !Arrays.equals(head, Blocks.head(MAGIC, 2))) {
                 throw new IllegalArgumentException(
-                        "it is no manifest of version 1; a newer release may have written it");
+                        "it is no manifest of version 1 or 2; a newer release may have written it");
             }
             Manifest local = new Manifest(
                     StepName.read(in),

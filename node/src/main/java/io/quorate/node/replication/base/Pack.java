@@ -11,7 +11,7 @@ import java.util.Optional;
  * <pre>
  *   magic, version
  *   batches    each after a header: offsets, generation, append time
- *   marks      a sparse index of the batches, by offset and append time
+ *   marks      a sparse index of the batches, by offset and time
  *   keys       sorted by their hash; each with the number of its record and the position of its batch
  *   row        at the end of the last block, in case the manifest is lost
  * </pre>
@@ -27,6 +27,8 @@ import java.util.Optional;
  *           first undecodable batch | lowest and highest append time | highest record time
  * </pre>
  *
+ * <p>In version 2, a mark ends with the highest record time up to the next mark, and the row sets the highest bit of its marks.
+ *
  * <p>In a verbatim pack, an entry without records is a batch that spans no offset, and has its type in place of the number
  * of records. A full pack negates that number for an aborted batch.
  *
@@ -34,6 +36,7 @@ import java.util.Optional;
  * @param baseOffset of its first record
  * @param nextOffset after its last record
  * @param batchBytes the size of the content before the marks
+ * @param hasRecordTimes whether it has version 2
  * @param firstTombstoneOffset {@link #NO_OFFSET} if it has none
  * @param firstUndecodableOffset of the first batch whose records are malformed; {@link #NO_OFFSET} if it has none
  * @param maxRecordMillis see {@link OpenBatch#maxRecordMillis}
@@ -46,6 +49,7 @@ public record Pack(
         long nextOffset,
         long batchBytes,
         int marks,
+        boolean hasRecordTimes,
         long records,
         int keys,
         long keylessRecords,
@@ -63,7 +67,7 @@ public record Pack(
     static final String MAGIC = "QRTPACK\n";
     static final int ROW_BYTES = StepName.BYTES + 5 * Integer.BYTES + 10 * Long.BYTES;
     static final int BATCH_HEADER_BYTES = 36;
-    static final int MARK_BYTES = 24;
+    private static final int MARKS_IN_ROW = StepName.BYTES + Integer.BYTES + 3 * Long.BYTES;
     static final int KEY_BYTES = 24;
 
     /** A mark is set at the first batch that starts this far after the previous mark. */
@@ -97,6 +101,7 @@ public record Pack(
                 nextOffset,
                 batchBytes,
                 marks,
+                hasRecordTimes,
                 records,
                 keys,
                 keylessRecords,
@@ -145,7 +150,11 @@ public record Pack(
     }
 
     long positionOfMark(int mark) {
-        return batchBytes + (long) mark * MARK_BYTES;
+        return batchBytes + (long) mark * markBytes();
+    }
+
+    int markBytes() {
+        return (hasRecordTimes ? 4 : 3) * Long.BYTES;
     }
 
     long positionOfKey(int key) {
@@ -153,13 +162,15 @@ public record Pack(
     }
 
     static Pack read(ByteBuffer in) {
+        boolean hasRecordTimes = in.getInt(in.position() + MARKS_IN_ROW) < 0;
         return new Pack(
                 StepName.read(in),
                 in.getInt(),
                 in.getLong(),
                 in.getLong(),
                 in.getLong(),
-                in.getInt(),
+                in.getInt() & Integer.MAX_VALUE,
+                hasRecordTimes,
                 in.getLong(),
                 in.getInt(),
                 in.getLong(),
@@ -176,7 +187,8 @@ public record Pack(
     void write(ByteBuffer out) {
         step.write(out);
         out.putInt(part).putLong(baseOffset).putLong(nextOffset);
-        out.putLong(batchBytes).putInt(marks).putLong(records).putInt(keys);
+        out.putLong(batchBytes).putInt(hasRecordTimes ? marks | Integer.MIN_VALUE : marks);
+        out.putLong(records).putInt(keys);
         out.putLong(keylessRecords).putInt(tombstones).putInt(undecodableBatches);
         out.putLong(firstTombstoneOffset).putLong(firstUndecodableOffset);
         out.putLong(minAppendMillis).putLong(maxAppendMillis).putLong(maxRecordMillis);

@@ -8,11 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 
 /** Finds and reads the batches of one {@link Pack}. One thread. */
 final class PackReader implements AutoCloseable {
-    /** An entry of the sparse index. Its time is the highest of the batches from here to the next mark. */
-    record Mark(long position, long baseOffset, long maxAppendMillis) {}
+    /**
+     * An entry of the sparse index. Its times are the highest of the batches from here to the next mark.
+     *
+     * @param maxRecordMillis in version 1, that of the whole pack
+     */
+    record Mark(long position, long baseOffset, long maxAppendMillis, long maxRecordMillis) {}
 
     /**
      * The header of the batch at a position. In a verbatim pack, an aborted batch has a negative number of records. An entry
@@ -62,16 +67,39 @@ final class PackReader implements AutoCloseable {
         try (PackReader reader = new PackReader(shelf, packs.get(0))) {
             long position = reader.positionBefore(fromOffset);
             shelf.readAhead(packs, Blocks.startOfBlock(position), maxBytes);
-            return reader.read(position, fromOffset, maxBytes, onAborted);
+            return reader.read(position, reader.pack.batchBytes(), fromOffset, maxBytes, onAborted);
         }
     }
 
-    private List<StoredBatch> read(long start, long fromOffset, int maxBytes, LongConsumer onAborted) {
+    /** See {@link Base#readSince}. */
+    List<StoredBatch> readSince(long fromOffset, Predicate<Mark> mayMatch, int maxBytes) {
+        for (int number = markBefore(fromOffset); number < pack.marks(); ) {
+            Mark first = mark(number++);
+            if (!mayMatch.test(first)) {
+                continue;
+            }
+            while (number < pack.marks()
+                    && mark(number).position() - first.position() < maxBytes
+                    && mayMatch.test(mark(number))) {
+                number++;
+            }
+            long end = number < pack.marks() ? mark(number).position() : pack.batchBytes();
+            List<StoredBatch> batches = read(
+                    first.position(), end, fromOffset, Math.max(maxBytes, 4 * Pack.MARK_INTERVAL_BYTES), offset -> {});
+            // The offset may lie in a hole behind these batches.
+            if (!batches.isEmpty()) {
+                return batches;
+            }
+        }
+        return List.of();
+    }
+
+    private List<StoredBatch> read(long start, long end, long fromOffset, int maxBytes, LongConsumer onAborted) {
         long position = start;
-        long aheadTo = Math.min(pack.batchBytes(), position + Pack.MARK_INTERVAL_BYTES + maxBytes);
+        long aheadTo = Math.min(end, position + Pack.MARK_INTERVAL_BYTES + maxBytes);
         List<StoredBatch> batches = new ArrayList<>();
         long bytes = 0;
-        while (position < pack.batchBytes()) {
+        while (position < end) {
             Header header = header(position, aheadTo);
             if (header.isBatch() && header.baseOffset() + header.offsets() > fromOffset) {
                 bytes += header.size() + LogEntry.OVERHEAD_BYTES;
@@ -90,19 +118,21 @@ final class PackReader implements AutoCloseable {
 
     /** The position of the last mark at or before the offset. */
     private long positionBefore(long offset) {
-        long position = Blocks.HEAD_BYTES;
+        int number = markBefore(offset);
+        return number == 0 ? Blocks.HEAD_BYTES : mark(number).position();
+    }
+
+    private int markBefore(long offset) {
         int low = 1;
         for (int high = offset <= pack.baseOffset() ? 0 : pack.marks(); low < high; ) {
             int middle = (low + high) >>> 1;
-            Mark mark = mark(middle);
-            if (mark.baseOffset() <= offset) {
-                position = mark.position();
+            if (mark(middle).baseOffset() <= offset) {
                 low = middle + 1;
             } else {
                 high = middle;
             }
         }
-        return position;
+        return low - 1;
     }
 
     /** Shows the search the times of the batches, until it is sure. A leader with a wrong clock may have put them out of order. */
@@ -151,8 +181,12 @@ final class PackReader implements AutoCloseable {
 
     Mark mark(int number) {
         ByteBuffer in =
-                file.content(pack.positionOfMark(number), Pack.MARK_BYTES, 0).asReadOnlyBuffer();
-        return new Mark(in.getLong(), in.getLong(), in.getLong());
+                file.content(pack.positionOfMark(number), pack.markBytes(), 0).asReadOnlyBuffer();
+        return new Mark(
+                in.getLong(),
+                in.getLong(),
+                in.getLong(),
+                pack.hasRecordTimes() ? in.getLong() : pack.maxRecordMillis());
     }
 
     Header header(long position, long aheadTo) {

@@ -21,6 +21,7 @@ public final class PackWriter implements AutoCloseable {
     private final Shelf shelf;
     private final StepName step;
     private final int part;
+    private final boolean hasRecordTimes;
     private final BlockWriter out;
     private final KeyHash.Hasher hasher = new KeyHash.Hasher();
     private final KeyTable keys = new KeyTable();
@@ -44,21 +45,27 @@ public final class PackWriter implements AutoCloseable {
     private @Nullable Pack written;
     private long checkedOffset;
 
-    public PackWriter(Shelf shelf, StepName step, int part) {
-        this(shelf, step, part, Pack.nameOf(step, part));
+    /** @param hasRecordTimes only if {@link io.quorate.node.feature.Feature#RECORD_TIMES_IN_PACKS} is on */
+    public PackWriter(Shelf shelf, StepName step, int part, boolean hasRecordTimes) {
+        this(shelf, step, part, Pack.nameOf(step, part), hasRecordTimes);
     }
 
-    /** Writes a verbatim pack into the archive, where its name tells its entries. */
-    public PackWriter(Shelf shelf, Location at) {
-        this(shelf, at.step(), 0, at.name(Pack.SUFFIX));
+    /**
+     * Writes a verbatim pack into the archive, where its name tells its entries.
+     *
+     * @param hasRecordTimes false for a pack of the tail. A pack that is written again needs that of its row
+     */
+    public PackWriter(Shelf shelf, Location at, boolean hasRecordTimes) {
+        this(shelf, at.step(), 0, at.name(Pack.SUFFIX), hasRecordTimes);
     }
 
-    private PackWriter(Shelf shelf, StepName step, int part, String nameOnShelf) {
+    private PackWriter(Shelf shelf, StepName step, int part, String nameOnShelf, boolean hasRecordTimes) {
         this.shelf = shelf;
         this.step = step;
         this.part = part;
+        this.hasRecordTimes = hasRecordTimes;
         this.out = new BlockWriter(Pack.nameOf(step, part), shelf.put(nameOnShelf));
-        out.write(Payload.wrap(Blocks.head(Pack.MAGIC)));
+        out.write(Payload.wrap(Blocks.head(Pack.MAGIC, hasRecordTimes ? 2 : 1)));
     }
 
     public long batchBytes() {
@@ -118,7 +125,7 @@ public final class PackWriter implements AutoCloseable {
         if (batch.baseOffset() < nextOffset) {
             throw new IllegalStateException("a batch at offset " + batch.baseOffset() + " cannot follow " + nextOffset);
         }
-        mark(out.contentBytes(), batch);
+        mark(out.contentBytes(), batch, maxMillis);
         fields.putLong(batch.baseOffset()).putInt(Math.toIntExact(batch.nextOffset() - batch.baseOffset()));
         fields.putInt(recordsField).putLong(batch.generation()).putLong(batch.appendTimeMillis());
         fields.putInt(batch.payload().size());
@@ -131,14 +138,18 @@ public final class PackWriter implements AutoCloseable {
         maxRecordMillis = Math.max(maxRecordMillis, maxMillis);
     }
 
-    private void mark(long position, StoredBatch batch) {
+    private void mark(long position, StoredBatch batch, long maxMillis) {
         PackReader.Mark last = marks.isEmpty() ? null : marks.get(marks.size() - 1);
         if (last == null || position - last.position() >= Pack.MARK_INTERVAL_BYTES) {
-            marks.add(new PackReader.Mark(position, batch.baseOffset(), batch.appendTimeMillis()));
-        } else if (batch.appendTimeMillis() > last.maxAppendMillis()) {
+            marks.add(new PackReader.Mark(position, batch.baseOffset(), batch.appendTimeMillis(), maxMillis));
+        } else {
             marks.set(
                     marks.size() - 1,
-                    new PackReader.Mark(last.position(), last.baseOffset(), batch.appendTimeMillis()));
+                    new PackReader.Mark(
+                            last.position(),
+                            last.baseOffset(),
+                            Math.max(last.maxAppendMillis(), batch.appendTimeMillis()),
+                            Math.max(last.maxRecordMillis(), maxMillis)));
         }
     }
 
@@ -189,6 +200,9 @@ public final class PackWriter implements AutoCloseable {
         long batchBytes = out.contentBytes();
         for (PackReader.Mark mark : marks) {
             fields.putLong(mark.position()).putLong(mark.baseOffset()).putLong(mark.maxAppendMillis());
+            if (hasRecordTimes) {
+                fields.putLong(mark.maxRecordMillis());
+            }
             writeFields();
         }
         for (int number : keys.sorted()) {
@@ -203,6 +217,7 @@ public final class PackWriter implements AutoCloseable {
                 nextOffset,
                 batchBytes,
                 marks.size(),
+                hasRecordTimes,
                 records,
                 keys.size(),
                 keylessRecords,

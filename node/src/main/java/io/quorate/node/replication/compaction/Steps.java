@@ -7,6 +7,7 @@ import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Compaction;
 import io.quorate.node.api.CompactionStatus.Obstacle;
 import io.quorate.node.api.Tiering;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.Shelf;
@@ -16,6 +17,7 @@ import io.quorate.node.replication.compaction.Tiers.Lane;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.sweep.IndexStep;
+import io.quorate.node.replication.sweep.PackLimits;
 import io.quorate.node.replication.sweep.Step;
 import io.quorate.node.replication.sweep.Sweep;
 import io.quorate.node.replication.transaction.Outcomes;
@@ -316,16 +318,20 @@ final class Steps {
                 .orElse(trimmed);
     }
 
+    private PackLimits limits() {
+        return node.limits.withRecordTimes(replica.context().features().isOn(Feature.RECORD_TIMES_IN_PACKS));
+    }
+
     private void pack(long from, List<SegmentInfo> segments) {
         if (from >= packUntil) {
             packUntil = segments.get(segments.size() - 1).nextOffset();
         }
         replica.upkeep().pin(from);
+        PackLimits limits = limits();
         Outcomes outcomes = partition.log().outcomesFrom(from);
         start(
                 name -> onDisk(
-                        name,
-                        store -> LogPacking.begin(store, outcomes, local.shelf(), name, from, segments, node.limits)),
+                        name, store -> LogPacking.begin(store, outcomes, local.shelf(), name, from, segments, limits)),
                 outcome -> {
                     replica.upkeep().unpin();
                     packUntil = outcome == Outcome.HELD ? packUntil : 0;
@@ -334,11 +340,12 @@ final class Steps {
     }
 
     private void index(Pack verbatim, Optional<DetachableShelf> shelf) {
+        PackLimits limits = limits();
         packUntil = -1;
         start(
                 name -> new StepRun.Plan(
                         name,
-                        store -> Optional.of(new IndexStep(orLocal(shelf), name, verbatim, node.limits)),
+                        store -> Optional.of(new IndexStep(orLocal(shelf), name, verbatim, limits)),
                         this::noted,
                         true,
                         shelf),
@@ -348,8 +355,7 @@ final class Steps {
     private void sweep(Schedule schedule, Manifest manifest, Optional<DetachableShelf> shelf) {
         long lowWatermark = replica.lowWatermark();
         long startNanos = members.nowNanos();
-        Sweep sweep =
-                new Sweep(orLocal(shelf), manifest, lowWatermark, schedule.tombstonesBefore(manifest), node.limits);
+        Sweep sweep = new Sweep(orLocal(shelf), manifest, lowWatermark, schedule.tombstonesBefore(manifest), limits());
         packUntil = -1;
         sweepOn(sweep, shelf, manifest.bytes(), schedule.settings(), () -> {
             sweptLowWatermark = lowWatermark;

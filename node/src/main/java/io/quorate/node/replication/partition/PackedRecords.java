@@ -111,6 +111,15 @@ final class PackedRecords {
         return committed && !aborted.isEmpty() ? chunk.without(batch -> aborted.contains(batch.baseOffset())) : chunk;
     }
 
+    /** See {@link Base#readSince}. Any thread. */
+    static Chunk chunkSince(Base base, long offset, long millis, boolean byAppendTime, int maxBytes) {
+        Pack pack = base.manifest().packsAfter(offset).get(0);
+        List<StoredBatch> batches = base.readSince(pack, offset, millis, byAppendTime, maxBytes);
+        return batches.isEmpty()
+                ? new Chunk(batches, new Place(pack.nextOffset()), 0, Sweep.NONE)
+                : chunkOf(base, batches, Sweep.NONE);
+    }
+
     /**
      * The chunk ends with its last batch, and not with the hole behind it. A break may lie in that hole, and a reader
      * that names the generation of its last record would then seem to have seen records that the break has lost.

@@ -353,6 +353,16 @@ public class PartitionLog {
         return packed.scanKey(key, startOffset(), onTurn, work, answer);
     }
 
+    /** Like {@link #scan}, for an offset in a pack, and a reader that chooses its batches. */
+    <T> boolean scanBase(
+            long offset,
+            Function<Base, Chunk> read,
+            Runnable onTurn,
+            Function<Chunk, Result<T>> work,
+            Consumer<Result<T>> answer) {
+        return packed.read(read, offset, onTurn, work, answer, fault -> tasks.refuse(fault, answer));
+    }
+
     /** The batch that was appended with this offset, even if it is not committed; empty unless it is in memory. */
     Optional<StoredBatch> recentlyAppended(long offset) {
         return Optional.ofNullable(inMemory(offset)).map(PartitionLog::batchOf);

@@ -20,9 +20,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Finds records of a partition by their timestamps. The files have no index of these, so the
+ * Finds records of a partition by their timestamps. Segments have no index of these, so the
  * first search reads the log up to its match, and notes what it has seen in a {@link TimestampIndex}. Below the floor, the
- * manifest tells which packs to skip.
+ * manifest tells which packs to skip, and their marks which batches.
  *
  * <p>The searches take turns, one chunk at a time, so they share that work. Those in the bucket take turns in a second
  * lookup, so that the others do not wait for it. Event loop only; other threads scan.
@@ -50,6 +50,9 @@ final class RecordLookup {
         Manifest manifest = Manifest.NONE;
         long nextOffset;
         long endOffset;
+
+        /** The size of the next read in a pack. The first one is small, because the marks usually lead to the match. */
+        int packedBytes;
 
         /** Records with a lower timestamp cannot be the answer. */
         long wantedMillis;
@@ -176,11 +179,23 @@ final class RecordLookup {
         TimestampScan scan = new TimestampScan(search.asked, search.wantedMillis, search.lowWatermark);
         Function<PartitionLog.Chunk, Result<Span>> work = chunk ->
                 new Result.Ok<>(scan.scan(chunk.batches(), from, chunk.next().offset()));
-        scanning = log.scan(from, PartitionLog.CHUNK_BYTES, step, work, scanned -> {
+        Consumer<Result<Span>> then = scanned -> {
             scanning = false;
             scanned.ifOkOrElse(span -> onScanned(search, span, scan.match()), refusal -> onRefused(search, refusal));
             step();
-        });
+        };
+        if (from < log.baseFloor()) {
+            long millis = search.wantedMillis;
+            int maxBytes = search.packedBytes;
+            scanning = log.scanBase(
+                    from,
+                    base -> PackedRecords.chunkSince(base, from, millis, search.asked.byAppendTime(), maxBytes),
+                    step,
+                    work,
+                    then);
+        } else {
+            scanning = log.scan(from, PartitionLog.CHUNK_BYTES, step, work, then);
+        }
         return scanning;
     }
 
@@ -195,6 +210,7 @@ final class RecordLookup {
 
     private void onScanned(Search search, Span span, Optional<Match> match) {
         index.add(span);
+        search.packedBytes = PartitionLog.CHUNK_BYTES;
         search.nextOffset = span.nextOffset();
         match.ifPresent(found -> {
             search.best = match;

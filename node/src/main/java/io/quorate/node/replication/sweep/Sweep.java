@@ -142,7 +142,8 @@ public final class Sweep {
         private boolean isLast;
 
         SweepStep(StepName name) {
-            this.rewrite = new Rewrite(() -> new PackWriter(base.shelf(), name, 0), lowWatermark, tombstoneLimit);
+            this.rewrite = new Rewrite(
+                    () -> new PackWriter(base.shelf(), name, 0, limits.hasRecordTimes()), lowWatermark, tombstoneLimit);
         }
 
         @Override

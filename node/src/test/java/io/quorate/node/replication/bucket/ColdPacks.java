@@ -28,7 +28,7 @@ final class ColdPacks {
         long offset = 0;
         for (int number = 1; number <= packs; number++) {
             Location at = new Location(1, new StepName(1, number, 0), 0, 0);
-            try (PackWriter pack = new PackWriter(new BucketShelf(bucket, 1, groupId), at)) {
+            try (PackWriter pack = new PackWriter(new BucketShelf(bucket, 1, groupId), at, true)) {
                 for (; pack.batchBytes() + 2 * BATCH_BYTES < packBytes; offset++) {
                     pack.addVerbatim(new StoredBatch(offset, offset + 1, 1, 1, 1, payload), false, false);
                 }

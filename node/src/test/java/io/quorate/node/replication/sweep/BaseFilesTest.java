@@ -39,6 +39,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The files of a base")
 class BaseFilesTest {
@@ -51,9 +52,15 @@ class BaseFilesTest {
 
     /** Has a value in each field, a hole in a batch, a batch over two blocks, and an undecodable one. */
     private static Builder sample(Shelf shelf) {
+        return sample(shelf, 2);
+    }
+
+    private static Builder sample(Shelf shelf, int version) {
         History log = new History().append("gone=1", "a=1", "b=1", "c=1").append("gone", "b=" + "v".repeat(5_000));
-        Builder builder =
-                new Builder(shelf, PackLimits.DEFAULT).pack(log, 1, 6).sweep(0).sweep(6);
+        Builder builder = new Builder(shelf, PackLimits.DEFAULT.withRecordTimes(version == 2))
+                .pack(log, 1, 6)
+                .sweep(0)
+                .sweep(6);
         builder.pack(log.append("=keyless", "c").appendUndecodable("d").append("a=2"));
         StepName name = builder.nextName();
         return builder.use(builder.manifest()
@@ -66,11 +73,12 @@ class BaseFilesTest {
     }
 
     /** {@code -Dfixtures.write=DIRECTORY} writes the fixture of a new version. */
-    @Test
-    @DisplayName("of version 1 are read, and written with the same bytes")
-    void fixture() throws Exception {
-        Builder written = sample(shelf);
-        String target = System.getProperty("fixtures.write");
+    @ParameterizedTest(name = "version {0}")
+    @ValueSource(ints = {1, 2})
+    @DisplayName("are read, and written with the same bytes:")
+    void fixture(int version) throws Exception {
+        Builder written = sample(shelf, version);
+        String target = version == 2 ? System.getProperty("fixtures.write") : null;
         SimulatedDisk old = new SimulatedDisk(2);
         for (String name : shelf.list()) {
             byte[] bytes = disk.contents(shelf.pathOf(name));
@@ -79,7 +87,7 @@ class BaseFilesTest {
             }
             try (InputStream in = target != null
                     ? Files.newInputStream(Path.of(target, name))
-                    : BaseFilesTest.class.getResourceAsStream("/fixtures/base-1/" + name)) {
+                    : BaseFilesTest.class.getResourceAsStream("/fixtures/base-" + version + "/" + name)) {
                 old.plant(shelf.pathOf(name), requireNonNull(in, name).readAllBytes());
             }
             assertArrayEquals(old.contents(shelf.pathOf(name)), bytes, name);
@@ -243,7 +251,7 @@ class BaseFilesTest {
             Payload cut = Payload.wrap(bytes, 0, size);
             assertThrows(IllegalArgumentException.class, () -> Manifest.decode(cut));
         }
-        bytes[11] = 2;
+        bytes[11] = 3;
         assertTrue(assertThrows(IllegalArgumentException.class, () -> Manifest.decode(Payload.wrap(bytes)))
                 .getMessage()
                 .contains("newer release"));

@@ -7,21 +7,26 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.replication.base.Base;
 import io.quorate.node.replication.base.DirectoryShelf;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.sweep.History.Item;
+import io.quorate.node.replication.timestamps.TimestampScan;
 import io.quorate.raft.log.EntryId;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -62,7 +67,8 @@ class CompactionModelTest {
                     2_000L << random.nextInt(8),
                     4 << random.nextInt(8),
                     2 + random.nextInt(8),
-                    1 << random.nextInt(17));
+                    1 << random.nextInt(17),
+                    seed % 3 > 0);
             builder = new Builder(new DirectoryShelf(disk, Path.of("/data/bases/1")), limits);
             keys = 3 << random.nextInt(8);
             hasUndecodable = random.nextInt(4) == 0;
@@ -189,6 +195,28 @@ class CompactionModelTest {
             }
         }
 
+        /** The marks must hide no batch that has the time. */
+        private void checkSince(Pack pack, long offset, List<StoredBatch> batches) {
+            boolean byAppendTime = random.nextBoolean();
+            ToLongFunction<StoredBatch> newest = batch -> byAppendTime
+                    ? batch.appendTimeMillis()
+                    : new TimestampScan(new RecordSearch(OptionalLong.empty(), false), 0, 0)
+                            .scan(List.of(batch), 0, 0)
+                            .maxRecordMillis();
+            List<StoredBatch> passed = new ArrayList<>(batches);
+            passed.removeIf(batch -> batch.nextOffset() <= offset || batch.baseOffset() >= pack.nextOffset());
+            long millis = newest.applyAsLong(passed.get(random.nextInt(passed.size())));
+            for (long next = offset; next < pack.nextOffset(); ) {
+                List<StoredBatch> read =
+                        builder.base().readSince(pack, next, millis, byAppendTime, 40_000 * random.nextInt(2));
+                read.forEach(batch -> assertTrue(passed.remove(batch)));
+                next = read.isEmpty()
+                        ? pack.nextOffset()
+                        : read.get(read.size() - 1).nextOffset();
+            }
+            passed.forEach(batch -> assertTrue(newest.applyAsLong(batch) < millis, batch::toString));
+        }
+
         private void checkLookUps() {
             Base base = builder.base();
             List<StoredBatch> batches = builder.batches();
@@ -224,6 +252,7 @@ class CompactionModelTest {
                                 .filter(first -> first > lastOlder)
                                 .findFirst(),
                         base.findOffset(millis, latest));
+                base.manifest().packsAfter(offset).stream().limit(1).forEach(pack -> checkSince(pack, offset, batches));
             }
         }
     }

@@ -228,7 +228,7 @@ final class PartitionCopy {
     }
 
     private void add(StoredBatch batch, boolean isAborted) {
-        PackWriter pack = tail == null ? new PackWriter(shelf, nextLocation()) : tail;
+        PackWriter pack = tail == null ? new PackWriter(shelf, nextLocation(), false) : tail;
         tail = pack;
         pack.addVerbatim(batch, isAborted, true);
         if (pack.batchBytes() >= PACK_BYTES || batch.nextOffset() == nextOffset) {
