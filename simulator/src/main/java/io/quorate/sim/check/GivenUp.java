@@ -17,6 +17,9 @@ public final class GivenUp {
     /** By group id. */
     private final Map<Long, List<LostRecords>> losses = new TreeMap<>();
 
+    /** By group id: the substitutes in copies that have lost their journal. They count once the group goes on from such a copy. */
+    private final Map<Long, List<LostRecords>> salvaged = new TreeMap<>();
+
     /** A copy of the group's log has rotted, or has lost its journal. */
     public void onDamaged(long groupId) {
         damaged.add(groupId);
@@ -33,14 +36,26 @@ public final class GivenUp {
         losses.computeIfAbsent(groupId, first -> new ArrayList<>()).add(lost);
     }
 
-    /** A command on a stopped node has given up the group's damage. No observer hears of its offsets. */
-    public void onAcceptedOffline(long groupId) {
-        onAccepted(groupId, new LostRecords(0, Long.MAX_VALUE));
+    /** One copy has got a substitute for an entry of its lost journal. */
+    public void onSalvaged(long groupId, LostRecords lost) {
+        salvaged.computeIfAbsent(groupId, first -> new ArrayList<>()).add(lost);
     }
 
-    /** A recovery goes on with a damaged log if no survivor has a better one. */
-    public void onRecovery() {
+    /** A command on a stopped node lets the group go on from a copy that may have lost its journal. */
+    public void onAcceptedOffline(long groupId) {
+        onAsked(groupId);
+        salvaged.getOrDefault(groupId, List.of()).forEach(lost -> onAccepted(groupId, lost));
+        salvaged.remove(groupId);
+    }
+
+    /** @param announced by group id, if the plan calls the best log damaged: its offsets from the first damage on */
+    public void onRecovery(Map<Long, LostRecords> announced) {
         damaged.forEach(this::onAcceptedOffline);
+        announced.forEach((groupId, lost) -> {
+            if (damaged.contains(groupId)) {
+                onAccepted(groupId, lost);
+            }
+        });
     }
 
     public boolean mayHaveAnyOf(long groupId) {

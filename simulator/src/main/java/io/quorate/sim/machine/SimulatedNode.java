@@ -53,6 +53,8 @@ import org.jspecify.annotations.Nullable;
  * {@link NodeRuntime}.
  */
 public final class SimulatedNode {
+    public static final String CLUSTER_ID = "simulated";
+
     static final ScrubSettings SCRUB = new ScrubSettings(1 << 20, 1_000);
     private static final int CLOCK_ORIGIN_MILLIS_MAX = 1_000_000;
     /** Shorter than many faults, so that the voters of the registry change while they last. */
@@ -157,7 +159,7 @@ public final class SimulatedNode {
         SortedMap<NodeId, String> addresses = new TreeMap<>();
         nodes.forEach(node -> addresses.put(node, peerAddress(node)));
         return new NodeSettings(
-                        "simulated",
+                        CLUSTER_ID,
                         id,
                         addresses,
                         "client-" + id + ":7400",

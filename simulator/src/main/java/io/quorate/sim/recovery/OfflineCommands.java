@@ -227,6 +227,7 @@ final class OfflineCommands {
         work.accept(500);
         node.disk().lose(file);
         try (DataDirectory directory = DataDirectory.open(node.disk(), DIRECTORY, clusterId, node.id(), 0)) {
+            OfflineLosses.noteSalvage(node.disk(), cluster.givenUp);
             List<String> report = LostJournal.find(node.disk(), directory, new NodeId(node.id()))
                     .orElseThrow()
                     .acceptLoss(cluster.prng.nextLong(), cluster.wallMillis());
@@ -324,7 +325,7 @@ final class OfflineCommands {
         });
         cluster.sightings.met(hasRecovered() ? RareState.RECOVERED_AGAIN : RareState.RECOVERED);
         beforeRecoveries.add(now);
-        cluster.givenUp.onRecovery();
+        cluster.givenUp.onRecovery(OfflineLosses.announcedBy(plan, survivors));
         onNewLife.run();
         faults.resetLost(Set.of());
         clients.goBackTo(from.promises());

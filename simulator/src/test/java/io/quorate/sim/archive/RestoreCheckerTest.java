@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.archive;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +14,7 @@ import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.coverage.Sightings;
+import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,14 +59,27 @@ class RestoreCheckerTest {
         assertFalse(checker.matches(GROUP, written(records, 2), written));
     }
 
+    @ParameterizedTest(name = "damaged {0}, announced from {1} to {2}: {3}")
+    @CsvSource({"true, 20, 21, true", "true, 0, 90, true", "true, 21, 90, false", "true, 0, 20, false", "false, 0, 90, false"})
+    @DisplayName("takes one after a recovery only where the plan has announced real damage:")
+    void recovery(boolean isDamaged, long first, long next, boolean isTaken) {
+        givenUp.onDamaged(isDamaged ? GROUP : GROUP + 1);
+        givenUp.onRecovery(Map.of(GROUP, new LostRecords(first, next)));
+
+        assertEquals(isTaken, checker.matches(GROUP, substitute(1, 3, 1_000), written(1, 1)));
+    }
+
     @Test
-    @DisplayName("takes one after a recovery only in a group that was damaged before")
-    void recovery() {
+    @DisplayName("takes one after a lost journal only for its entries, and once the group goes on from that copy")
+    void lostJournal() {
         givenUp.onDamaged(GROUP);
-        givenUp.onRecovery();
-        givenUp.onDamaged(GROUP + 1);
+        givenUp.onRecovery(Map.of());
+        givenUp.onSalvaged(GROUP, new LostRecords(OFFSET, OFFSET + 1));
+        assertFalse(checker.matches(GROUP, substitute(1, 3, 1_000), written(1, 1)));
+
+        givenUp.onAcceptedOffline(GROUP);
 
         assertTrue(checker.matches(GROUP, substitute(1, 3, 1_000), written(1, 1)));
-        assertFalse(checker.matches(GROUP + 1, substitute(1, 3, 1_000), written(1, 1)));
+        assertFalse(checker.matches(GROUP, substitute(2, 3, 1_000), written(2, 1)));
     }
 }

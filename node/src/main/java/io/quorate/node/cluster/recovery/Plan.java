@@ -60,6 +60,11 @@ public final class Plan {
         return message.getGroupsList().stream().map(Plan::groupOf).toList();
     }
 
+    /** The groups whose best log gets empty entries in place of damaged ones. */
+    public List<Group> damagedGroups() {
+        return message.getGroupsList().stream().filter(PlannedGroup::getDamaged).map(Plan::groupOf).toList();
+    }
+
     private static Group groupOf(PlannedGroup group) {
         Verdict verdict =
                 switch (group.getVerdict()) {
