@@ -3,6 +3,7 @@ package io.quorate.sim.table;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.replication.base.Base;
@@ -22,8 +23,10 @@ import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.SimulatedPartition;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -112,6 +115,23 @@ final class BaseDisks {
 
     private SimulatedNode nodeOf(NodeId member) {
         return nodes.get(MemberId.node(member).value() - 1);
+    }
+
+    /** Whether only damaged bases reach the highest floor. Their replicas wait until the leader has packed as far. */
+    boolean hasLostNewestBase() {
+        Map<Boolean, Long> floors = new TreeMap<>();
+        for (NodeId member : clients.checker().replicas(groupId)) {
+            floors.merge(hasDamagedBase(nodeOf(member)), oracle.bases().heldBy(member).floor(), Math::max);
+        }
+        return floors.getOrDefault(true, 0L) > floors.getOrDefault(false, 0L);
+    }
+
+    private boolean hasDamagedBase(SimulatedNode node) {
+        return node.api().stream()
+                .flatMap(api -> api.view().localGroups().stream())
+                .filter(group -> group.groupId() == groupId)
+                .flatMap(group -> group.compaction().stream())
+                .anyMatch(status -> status.obstacle() == CompactionStatus.Obstacle.DAMAGED);
     }
 
     void checkAgain() {

@@ -37,6 +37,7 @@ public final class CompactedTopic implements Workload.FirstTopic {
     private final Map<Long, BaseDisks> disks = new TreeMap<>();
 
     private boolean finished;
+    private boolean hasDroppedLag;
 
     /** @param beforeOff runs before compaction is switched off */
     public CompactedTopic(
@@ -108,8 +109,7 @@ public final class CompactedTopic implements Workload.FirstTopic {
     @Override
     public void finish() {
         finished = true;
-        // A replica that has lost the newest base waits for the leader's, and a wrong clock may keep the records young.
-        setting.finish(minLagMillis > 0 && !outlastsTheRun(minLagMillis) && !areAllClocksRight());
+        setting.finish();
     }
 
     private boolean areAllClocksRight() {
@@ -124,6 +124,12 @@ public final class CompactedTopic implements Workload.FirstTopic {
     /** A record that got its time from a wrong clock may stay young for a year. So only right clocks promise progress. */
     @Override
     public List<String> unfinished() {
+        // A wrong clock may keep the records young that the leader must pack again.
+        if (!hasDroppedLag && minLagMillis > 0 && !outlastsTheRun(minLagMillis) && !areAllClocksRight()
+                && disks.values().stream().anyMatch(BaseDisks::hasLostNewestBase)) {
+            hasDroppedLag = true;
+            setting.dropLag();
+        }
         if (!setting.isOnForGood()) {
             return List.of("compaction is not switched on");
         }

@@ -65,9 +65,13 @@ final class CompactionSwitch {
         }
     }
 
-    void finish(boolean dropsLag) {
-        this.dropsLag = dropsLag;
+    void finish() {
         finished = true;
+    }
+
+    /** Sets the minimum lag to 0. */
+    void dropLag() {
+        dropsLag = true;
     }
 
     boolean isOnForGood() {
@@ -76,9 +80,9 @@ final class CompactionSwitch {
 
     private void switchLater(String topic) {
         clients.after((wanted ? 1 : OFF_MILLIS_MIN) + prng.nextInt(PAUSE_MILLIS_MAX), "compaction-switch", () -> {
-            if (!switches && !finished) {
+            if (finished ? isOnForGood() : !switches) {
                 switchLater(topic);
-            } else if (!isOnForGood()) {
+            } else {
                 wanted = finished || !wanted;
                 isSet = false;
                 if (wanted) {
