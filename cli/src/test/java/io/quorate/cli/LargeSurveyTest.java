@@ -12,6 +12,7 @@ import io.quorate.client.Tls;
 import io.quorate.client.grpc.DirectChannels;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.server.QuorateServer;
+import io.quorate.v1.ArchiveHarm;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.CompactionObstacle;
 import io.quorate.v1.DescribeClusterRequest;
@@ -228,6 +229,23 @@ class LargeSurveyTest {
             assertTrue(
                     ran.out().contains("20 to 39, except those that are intact; older values of their keys may return"),
                     ran::out);
+        }
+    }
+
+    @Test
+    @DisplayName("asks the leader to accept a loss in the bucket, only for the partition that it names")
+    void lossInBucket() throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 1)) {
+            nodes.change(2, view -> view.getArchiveBuilder()
+                    .setUrl("/backup")
+                    .addDamageBuilder()
+                    .setHarm(ArchiveHarm.ARCHIVE_HARM_LOST)
+                    .setPartition("orders-0/1"));
+
+            run(nodes.address(1), "topic accept-loss orders-0/4 --yes");
+            Ran ran = run(nodes.address(1), "topic accept-loss orders-0/1 --yes");
+
+            assertEquals(List.of(2), nodes.acceptedLoss, ran::toString);
         }
     }
 

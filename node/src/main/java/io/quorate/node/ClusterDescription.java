@@ -11,6 +11,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.admission.Absence;
 import io.quorate.node.cluster.archive.ArchiveWatch;
+import io.quorate.node.cluster.archive.RemotePacks;
 import io.quorate.node.cluster.events.FollowerLag;
 import io.quorate.node.cluster.leaders.Leaders;
 import io.quorate.node.cluster.metadata.Change;
@@ -200,7 +201,7 @@ final class ClusterDescription {
                 Stream.of(warnings.all().stream(), listenerWarnings(nodes), drains(nodes))
                         .flatMap(Function.identity())
                         .toList(),
-                archive.map(ArchiveWatch::status));
+                archive.map(ArchiveWatch::status).or(new RemotePacks(metadata, replicas)::statusWithoutArchive));
     }
 
     private Stream<String> drains(List<ClusterView.NodeView> nodes) {

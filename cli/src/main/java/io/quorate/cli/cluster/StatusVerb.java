@@ -303,12 +303,20 @@ public final class StatusVerb extends ClientVerb {
                                         : null,
                         "fullInMs", node.hasFullInMs() ? node.getFullInMs() : null)));
         return Json.object(
-                "url", archive.newest().getUrl(),
-                "folder", archive.newest().getFolder(),
-                "untilMs", archive.newest().getUntilMs(),
-                "overdue", archive.isOverdue(),
-                "nodes", nodes,
-                "notes", texts(archive, Finding.Severity.INFO));
+                "url",
+                archive.url(),
+                "folder",
+                archive.newest().getFolder(),
+                "untilMs",
+                archive.newest().getUntilMs(),
+                "overdue",
+                archive.isOverdue(),
+                "damaged",
+                archive.isDamaged(),
+                "nodes",
+                nodes,
+                "notes",
+                texts(archive, Finding.Severity.INFO));
     }
 
     private static Map<String, Object> json(ClusterSnapshot.DiskView disk) {

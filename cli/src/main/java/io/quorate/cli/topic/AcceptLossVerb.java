@@ -21,12 +21,15 @@ import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.State;
 import io.quorate.v1.AcceptLossRequest;
 import io.quorate.v1.AcceptLossResponse;
+import io.quorate.v1.ArchiveHarm;
+import io.quorate.v1.ArchiveProgress;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.CompactionObstacle;
 import io.quorate.v1.DescribeClusterResponse;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -43,6 +46,7 @@ import picocli.CommandLine.Parameters;
             "All other records are kept. Each lost record keeps its offset, and becomes an empty one with the header quorate.lost.",
             "If the end of the log is destroyed, such records also take all offsets that it may have had.",
             "Refused as long as another replica may still have the records.",
+            "It also gives up tiered records that the bucket has lost, once the status names them.",
             "In the packs of a compacted topic, one such record marks the end of each lost range. Older values of the lost keys"
                     + " may then return.",
             "If another replica has an intact log that reaches into the destroyed end, the partition goes on from that log"
@@ -90,13 +94,15 @@ final class AcceptLossVerb extends ClientVerb {
             ClusterSnapshot cluster = ClusterSnapshot.of(answers.values());
             GroupView partition = cluster.partition(wanted.topic(), number)
                     .orElseThrow(() -> unlisted(cluster, wanted.topic() + "/" + number));
-            isInBase = hasDamagedBase(answers.get(partition.leaderId()), partition);
+            Optional<String> inBucket = lossInBucket(answers.get(partition.leaderId()), partition);
+            isInBase = inBucket.isPresent() || hasDamagedBase(answers.get(partition.leaderId()), partition);
             List<NodeView> damaged =
                     isInBase ? List.of(cluster.node(partition.leaderId()).orElseThrow()) : damaged(cluster, partition);
             addresses = damaged.stream().map(probe::addressOf).toList();
             confirmation.require(
                     terminal(),
                     List.of(price(partition)
+                            + inBucket.orElse("")
                             + (isInBase ? "; " + OLDER_VALUES : aboutTransactions(cluster, partition))));
         }
         AcceptLossResponse lost = acceptOnOne(
@@ -163,6 +169,21 @@ final class AcceptLossVerb extends ClientVerb {
         }
         return partition + " continues without the records " + lost.getFirstOffset() + " to "
                 + (lost.getNextOffset() - 1) + ", except those that are intact" + (isInBase ? "; " + OLDER_VALUES : "");
+    }
+
+    private static Optional<String> lossInBucket(@Nullable DescribeClusterResponse leader, GroupView partition) {
+        ArchiveProgress archive = leader == null ? ArchiveProgress.getDefaultInstance() : leader.getArchive();
+        // A node names only its first few losses. It refuses if this partition is not among the others.
+        boolean mayBeUnnamed = archive.getDamageTotal() > archive.getDamageCount()
+                && archive.getDamageList().stream()
+                        .allMatch(damage -> damage.getHarm() == ArchiveHarm.ARCHIVE_HARM_LOST);
+        return archive.getDamageList().stream()
+                .filter(damage -> damage.getHarm() == ArchiveHarm.ARCHIVE_HARM_LOST
+                        && damage.getPartition().equals(partition.name()))
+                .findFirst()
+                .map(damage -> "; they lie at offsets " + damage.getFirstOffset() + " to "
+                        + (damage.getNextOffset() - 1) + ", and " + damage.getCause())
+                .or(() -> mayBeUnnamed ? Optional.of("") : Optional.empty());
     }
 
     /** A replica with a damaged pack still takes appends, so the partition has a leader. */

@@ -372,9 +372,10 @@ class HealthTest {
         String json = StatusVerb.document(ClusterSnapshot.of(List.of(answer.build())), List.of());
 
         assertTrue(
-                json.contains("\"archive\":{\"url\":\"/backup\",\"folder\":\"f/\",\"untilMs\":5000,\"overdue\":false,"
-                        + "\"nodes\":[{\"nodeId\":1,\"trouble\":\"full\",\"fullInMs\":180000}],\"notes\":[]},"
-                        + "\"warnings\":[\"the archive /backup is full"),
+                json.contains(
+                        "\"archive\":{\"url\":\"/backup\",\"folder\":\"f/\",\"untilMs\":5000,\"overdue\":false,\"damaged\":false,"
+                                + "\"nodes\":[{\"nodeId\":1,\"trouble\":\"full\",\"fullInMs\":180000}],\"notes\":[]},"
+                                + "\"warnings\":[\"the archive /backup is full"),
                 json);
         assertTrue(json.contains("the disk of node 1 is full in 3 min"), json);
     }

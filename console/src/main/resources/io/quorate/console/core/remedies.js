@@ -31,6 +31,7 @@ const SECTIONS = {
   'docs/guides/troubleshooting.md#a-transaction-holds-readers-back': ['transaction-open'],
   'docs/guides/troubleshooting.md#the-backup-is-late': ['archive-late', 'archive-trouble', 'archive-not-set', 'archive-fills-disks'],
   'docs/guides/archive.md#keep-more-than-the-disks-hold': ['tiering-waits'],
+  'docs/guides/archive.md#checks-and-repairs': ['archive-damaged', 'archive-settings'],
   'docs/guides/archive.md#restore-a-topic': ['topic-restoring'],
   'docs/guides/archive.md#folders': ['archive-inherited', 'archive-folder-unused'],
   'docs/guides/operations.md#change-the-number-of-replicas': ['single-copy'],

@@ -93,8 +93,8 @@ function verdict(cluster, all, unansweredMs) {
 }
 
 /** @param {Api['ArchiveSummary']} archive */
-const archived = ({url, untilMs, overdue}) =>
-  html`<div title=${url}><dt>Archived until</dt><dd><span class=${overdue ? 'warn' : ''}>${untilMs === '0' ? 'not yet' : moment(untilMs)}</span></dd></div>`;
+const archived = ({url, untilMs, overdue, damaged}) =>
+  html`<div title=${url}><dt>Archived until</dt><dd><span class=${overdue || damaged ? 'warn' : ''}>${damaged ? 'damaged' : untilMs === '0' ? 'not yet' : moment(untilMs)}</span></dd></div>`;
 
 /** @param {Api['Figures'] | undefined} present @param {number} [nodeId] absent for the whole cluster */
 export function loadPanel(present, nodeId) {

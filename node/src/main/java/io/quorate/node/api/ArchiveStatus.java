@@ -9,6 +9,7 @@ import java.util.OptionalLong;
  * The archive as one node sees it. The fields match quorate.v1.ArchiveProgress, which explains them.
  *
  * @param awaited only the first few names
+ * @param faults the worst first
  */
 public record ArchiveStatus(
         String url,
@@ -21,7 +22,14 @@ public record ArchiveStatus(
         OptionalLong fullInMillis,
         int inheritingReplicas,
         int unknownReplicas,
-        List<Former> formers) {
+        List<Former> formers,
+        List<ArchiveFault> faults,
+        String receiptUrl,
+        long keepMillis,
+        boolean isCheckBehind) {
+    /** A report names at most this many partitions in each list. */
+    public static final int NAMES_SHOWN = 5;
+
     /** A folder of an earlier life, or of a fork's source, that is still in the bucket. */
     public record Former(String folder, boolean isOwn, boolean isWritten, long untilMillis, long expiresMillis) {}
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.config;
 
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,7 +18,10 @@ import java.util.regex.Pattern;
  * @param url an absolute path, or {@code s3://bucket/prefix}
  * @param s3 empty if the archive is a directory
  */
-public record ArchiveConfig(String url, Optional<S3> s3, Duration interval, Duration keep) {
+public record ArchiveConfig(String url, Optional<S3> s3, Duration interval, Duration keep, ArchiveSetup.Checks checks) {
+    public ArchiveConfig(String url, Optional<S3> s3, Duration interval, Duration keep) {
+        this(url, s3, interval, keep, ArchiveSetup.Checks.DEFAULT);
+    }
 
     /** The one place from which the credentials for S3 come. */
     public enum Provider {
@@ -112,7 +116,10 @@ public record ArchiveConfig(String url, Optional<S3> s3, Duration interval, Dura
                             : workingDirectory.resolve(url).normalize().toString(),
                     s3,
                     Duration.ofMillis(config.get(ConfigKeys.ARCHIVE_INTERVAL_MS)),
-                    config.get(ConfigKeys.ARCHIVE_KEEP));
+                    config.get(ConfigKeys.ARCHIVE_KEEP),
+                    new ArchiveSetup.Checks(
+                            config.get(ConfigKeys.ARCHIVE_CHECK_PERIOD).toMillis(),
+                            config.get(ConfigKeys.ARCHIVE_CHECK_BYTES_PER_SECOND)));
         });
     }
 

@@ -21,6 +21,7 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.cluster.events.EventRing;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.door.login.TrustedProxies;
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.repair.ScrubSettings;
 import io.quorate.raft.log.NodeId;
@@ -258,8 +259,21 @@ public final class ConfigKeys {
             millis(100, 86_400_000),
             50_000,
             "How often new records are archived. A disaster loses about this much.");
-    static final ConfigKey<Duration> ARCHIVE_KEEP =
-            withDefault("archive.keep", ArchiveConfig.KEEP, Duration.ofDays(7), "How far back a restore can go.");
+    static final ConfigKey<Duration> ARCHIVE_KEEP = withDefault(
+            "archive.keep",
+            ArchiveConfig.KEEP,
+            Duration.ofDays(7),
+            "How far back a restore can go. The longest value of all nodes counts.");
+    static final ConfigKey<Duration> ARCHIVE_CHECK_PERIOD = withDefault(
+            "archive.check_period",
+            ArchiveConfig.KEEP,
+            Duration.ofMillis(ArchiveSetup.Checks.DEFAULT.passMillis()),
+            "Leaders read each object of the bucket once in this time, and look for missing ones 32 times.");
+    static final ConfigKey<Long> ARCHIVE_CHECK_BYTES_PER_SECOND = withDefault(
+            "archive.check_bytes_per_second",
+            bytes(0, 16 * GIB),
+            ArchiveSetup.Checks.DEFAULT.bytesPerSecond(),
+            "The most that a node reads for `archive.check_period`. 0: it only looks for missing objects.");
     static final ConfigKey<URI> ARCHIVE_ENDPOINT = derived(
             "archive.endpoint",
             ArchiveConfig.ENDPOINT,
@@ -471,6 +485,8 @@ public final class ConfigKeys {
             ARCHIVE_URL,
             ARCHIVE_INTERVAL_MS,
             ARCHIVE_KEEP,
+            ARCHIVE_CHECK_PERIOD,
+            ARCHIVE_CHECK_BYTES_PER_SECOND,
             ARCHIVE_ENDPOINT,
             ARCHIVE_REGION,
             ARCHIVE_CREDENTIALS,

@@ -171,6 +171,12 @@ public enum Feature {
     /** The marks of new packs have the timestamps of records. Such packs, and their manifests, have version 2. */
     RECORD_TIMES_IN_PACKS(4),
 
+    /**
+     * The registry has the longest {@code archive.keep} of all nodes. Notes beside damaged objects do not wait for this: an
+     * older release takes them for remains of uploads.
+     */
+    CHECKED_ARCHIVE(4),
+
     /** A node lists its consumer groups in pages. Peers ask for pages before this is on: an older node sends all groups. */
     PAGES_OF_GROUPS(4);
 

@@ -28,9 +28,7 @@ import io.quorate.v1.ClusterStatus;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -338,14 +336,6 @@ class ArchiveExplainedTest {
         assertEquals(List.of(), findings());
     }
 
-    /** Takes the packs out of the bucket, and returns them. */
-    private Map<String, byte[]> hidePacks() {
-        Map<String, byte[]> packs = new TreeMap<>(bucket.objects);
-        packs.keySet().removeIf(key -> !key.endsWith(Pack.SUFFIX));
-        bucket.objects.keySet().removeAll(packs.keySet());
-        return packs;
-    }
-
     private CompactedTopic tieredTopic() {
         CompactedTopic topic = new CompactedTopic(
                 cluster,
@@ -365,7 +355,7 @@ class ArchiveExplainedTest {
     @DisplayName("names an object that a reader has missed")
     void missedByReader() {
         CompactedTopic topic = tieredTopic();
-        hidePacks();
+        bucket.objects.keySet().removeIf(key -> key.endsWith(Pack.SUFFIX));
 
         VirtualCluster.open(topic.leader(), CompactedTopic.TABLE, VirtualCluster.from(0));
 
@@ -384,7 +374,8 @@ class ArchiveExplainedTest {
                 new RestoreRequest(Optional.empty(), Optional.empty(), List.of(1), Optional.of("fork"), false);
         ClusterRestore.plan(cluster.node(1).disk(), Path.of("/data"), bucket, request, RestorePoint.Workers.ONE, now)
                 .run(now, now, bytes -> {});
-        Map<String, byte[]> packs = hidePacks();
+        // The copies wait for the bucket, and the receipts do not.
+        bucket.failing = key -> key.endsWith(Pack.SUFFIX);
 
         cluster.node(1).start();
         cluster.awaitReady();
@@ -394,7 +385,7 @@ class ArchiveExplainedTest {
         assertHas("the copies must be finished by " + deadline, await(Cause.ARCHIVE_INHERITED));
         assertEquals(Health.Level.HEALTHY, health().level());
 
-        bucket.objects.putAll(packs);
+        bucket.failing = key -> false;
         cluster.run(2 * LATE_MILLIS);
 
         assertEquals(List.of(), findings());

@@ -4,6 +4,7 @@ package io.quorate.node.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.archive.ArchivedLog;
@@ -38,7 +39,7 @@ class ArchiverTest {
             1 << 20,
             new Prng(1),
             () -> folder,
-            () -> receiptMillis,
+            () -> StoredArchive.newBuilder().setUntilMs(receiptMillis).build(),
             replicas::archived);
 
     /** Thirty records fill a segment. */

@@ -176,6 +176,10 @@ final class VirtualNode {
     /** Takes effect at the next start. */
     MemoryBucket bucket;
 
+    // These count from the next start.
+    long keepMillis = ArchivedCluster.KEEP_MILLIS;
+    ArchiveSetup.Checks checks = ArchiveSetup.Checks.DEFAULT;
+
     /** While this is set, calls of the bucket do not end. They go on when a test runs {@link #callsInBucket}. */
     boolean bucketHangs;
 
@@ -291,8 +295,8 @@ final class VirtualNode {
                     answered.execute(task);
                 }
             };
-            runtime.archiveInto(new ArchiveSetup(
-                    bucket, calls, calls, ArchivedCluster.INTERVAL_MILLIS, ArchivedCluster.KEEP_MILLIS));
+            runtime.archiveInto(
+                    new ArchiveSetup(bucket, calls, calls, ArchivedCluster.INTERVAL_MILLIS, keepMillis, checks));
         }
         runtime.whenAdmitted(onAdmitted.andThen(sources -> process.sources = sources));
         runtime.start();

@@ -13,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 
 /** A bucket in memory that fails on demand. */
 public final class MemoryBucket implements Bucket {
@@ -21,6 +22,9 @@ public final class MemoryBucket implements Bucket {
 
     /** While it is set, each call fails in this way. */
     public volatile ArchiveTrouble.Kind trouble;
+
+    /** The keys that cannot be reached. */
+    public volatile Predicate<String> failing = key -> false;
 
     /** Runs before each copy, and may throw. */
     public volatile Runnable beforeCopy = () -> {};
@@ -37,6 +41,9 @@ public final class MemoryBucket implements Bucket {
     }
 
     private void check(String key) {
+        if (failing.test(key)) {
+            throw new BucketException(ArchiveTrouble.Kind.ABSENT, key, "the test has made the object fail", null);
+        }
         if (trouble != null) {
             throw new BucketException(trouble, key, "the test has made the bucket fail", null);
         }

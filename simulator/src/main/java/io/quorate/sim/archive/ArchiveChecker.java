@@ -16,6 +16,7 @@ import io.quorate.node.cluster.restore.RestorePoint;
 import io.quorate.node.cluster.restore.Verification;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.StepName;
@@ -42,6 +43,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -95,6 +97,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
     /** That of the newest receipt of the present life; 0 if it has none. */
     private long folder;
+
+    /** The keys of the objects that were spoilt at their upload, and are not mended. */
+    private final Set<String> neverIntact = new TreeSet<>();
 
     private long untilMillis;
     private int receipts;
@@ -212,13 +217,61 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     @Override
     public void onAsked(int node, String key, boolean isWrite) {
         BucketShelf shelf = shelfOf(key);
-        if (!isWrite && !manifests.mayDelete(shelf, node) && folder != 0 && isOfLiveGroup(shelf, lastReceipt())) {
+        boolean isRepair = bucket.wasSpoilt(key.replace(".damaged", ""));
+        if (!isWrite && !isRepair) {
+            checkSuccessorOf(key);
+        }
+        if (!isWrite
+                && !isRepair
+                && !manifests.mayDelete(shelf, node)
+                && folder != 0
+                && isOfLiveGroup(shelf, lastReceipt())) {
             fail(Violation.of(
                     Invariant.MANIFESTS_FORM_ONE_LINE, "n%d deletes %s, but has written no manifest there", node, key));
         }
         if (closed.contains(key.substring(0, key.indexOf('/') + 1))) {
             fail(Violation.of(Invariant.LIFE_KEEPS_TO_ITS_FOLDER, "n%d writes or deletes %s", node, key));
         }
+    }
+
+    /** Damages or loses an object before any node can have read it. */
+    void spoilAtBirth(String key) {
+        bucket.spoil(key);
+        neverIntact.add(key);
+    }
+
+    /** The manifest by which a pack is deleted lies between the oldest and the newest, so it has the packs that both name. */
+    private void checkSuccessorOf(String key) {
+        BucketShelf shelf = shelfOf(key);
+        if (!key.endsWith(Pack.SUFFIX) || neverIntact.stream().noneMatch(bad -> bad.startsWith(shelf.keyOf("")))) {
+            return;
+        }
+        Location deleted = Location.ofName(shelf.folder(), key.substring(key.lastIndexOf('/') + 1))
+                .orElseThrow();
+        List<ArchivedLog.Item> all = ArchivedLog.list(shelf).manifests();
+        if (all.isEmpty()
+                || deleted.lastIndex() == 0
+                || all.stream().anyMatch(item -> bucket.isSpoilt(shelf.keyOf(item.name())))) {
+            return;
+        }
+        ArchiveManifest oldest =
+                ArchiveManifest.get(shelf, all.get(all.size() - 1).name());
+        for (Pack pack : ArchiveManifest.get(shelf, all.get(0).name()).base().packs()) {
+            Location at = pack.location().orElseThrow();
+            if (neverIntact.contains(shelf.keyOfPack(at))
+                    && oldest.base().packs().contains(pack)
+                    && at.firstIndex() <= deleted.firstIndex()
+                    && deleted.lastIndex() <= at.lastIndex()) {
+                fail(Violation.of(Invariant.LAST_COPY_IS_KEPT, "%s goes for %s", key, shelf.keyOfPack(at)));
+            }
+        }
+    }
+
+    @Override
+    public void onMended(String key) {
+        neverIntact.remove(key);
+        sightings.met(RareState.OBJECT_MENDED);
+        onChanged(key);
     }
 
     private void fail(Violation violation) {
@@ -254,7 +307,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         } else if (name.endsWith(Manifest.SUFFIX)) {
             AppliedEntries applied = appliedIn(Long.parseLong(shelf.group()));
             long nowMillis = now();
-            judge.accept(() -> manifests.onPut(shelf, name, applied, nowMillis));
+            judge.accept(() -> manifests.onPut(shelf, name, applied, nowMillis, bucket::wasSpoilt));
             if (isAnswered) {
                 manifests.onAnswered(shelf, node);
             }
@@ -309,6 +362,11 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         if (life == null) {
             return;
         }
+        if (bucket.hasRotted()) {
+            // A restore may fail now, but must not be wrong.
+            whyNotRestorable(life, drawTime(life));
+            return;
+        }
         folders.stream()
                 .map(this::shelfOf)
                 .filter(shelf -> isOfLiveGroup(shelf, life.last()))
@@ -330,7 +388,30 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         }
     }
 
-    /** This bucket loses nothing, so each finding of {@code quorate archive verify} is a false alarm or a fault. */
+    /** Empty if a restore to the last receipt works. A wrong result is a violation. */
+    Optional<String> whyNotRestorable() {
+        return Folder.read(bucket.direct(), folder).flatMap(life -> whyNotRestorable(life, OptionalLong.empty()));
+    }
+
+    private Optional<String> whyNotRestorable(Folder life, OptionalLong atMillis) {
+        try {
+            RestorePoint point = RestorePoint.find(life, atMillis, RestorePoint.Workers.ONE);
+            for (GroupCut cut : point.cuts()) {
+                for (Pack pack : cut.manifest().base().packs()) {
+                    String key = cut.log().shelf().keyOfPack(pack.location().orElseThrow());
+                    if (bucket.isSpoilt(key) || !bucket.objects().containsKey(key)) {
+                        return Optional.of("a restore needs " + key);
+                    }
+                }
+            }
+            check(point);
+            return Optional.empty();
+        } catch (RecoveryRefusedException | StorageException refused) {
+            return Optional.of("a restore fails: " + refused.getMessage());
+        }
+    }
+
+    /** This bucket has lost nothing, so each finding of {@code quorate archive verify} is a false alarm or a fault. */
     private void verify(Folder life) {
         Verification.run(
                 life, keptFromMillis + bucket.keepMillis(), RestorePoint.Workers.ONE, new Verification.Listener() {
@@ -374,6 +455,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     }
 
     private void checkObject(String key, String owner) {
+        require(!neverIntact.contains(key), Invariant.LAST_COPY_IS_KEPT, "%s relies on %s", owner, key);
         require(bucket.objects().containsKey(key), Invariant.BASE_HAS_ITS_OBJECTS, "%s needs %s", owner, key);
     }
 

@@ -46,6 +46,7 @@ public final class ArchivedRun implements Workload.Addition {
     private final Clients clients;
     private final ArchiveChecker checker;
     private final Outages outages;
+    private final BucketRot rot;
     private final Optional<TieringSwitch> tiering;
     private final long slackBytes;
     private final boolean endsWithoutBucket;
@@ -95,6 +96,13 @@ public final class ArchivedRun implements Workload.Addition {
             // Otherwise the gap would expire before a receipt follows it.
             checker.bucket().keepAll();
         }
+        rot = new BucketRot(
+                checker,
+                nodes,
+                clients,
+                prng.split(),
+                scenario.plot() == Plot.NONE && prng.nextInt(2) == 0,
+                tiering.isPresent());
         nodes.forEach(node -> node.archiveInto(checker.bucket()));
     }
 
@@ -119,10 +127,12 @@ public final class ArchivedRun implements Workload.Addition {
 
     public void beginFaults() {
         outages.start();
+        rot.setRotting(true);
     }
 
     @Override
     public void start() {
+        rot.start();
         checkHeldBases();
     }
 
@@ -153,6 +163,7 @@ public final class ArchivedRun implements Workload.Addition {
     @Override
     public void finish() {
         areFaultsOver = true;
+        rot.setRotting(false);
         outages.stop();
         if (endsWithoutBucket) {
             checker.bucket().beginOutage(SimulatedBucket.ALL);
@@ -181,6 +192,10 @@ public final class ArchivedRun implements Workload.Addition {
         }
         if (nodes.stream().anyMatch(ArchivedRun::hasDamagedBase)) {
             return List.of("a base is not repaired");
+        }
+        if (checker.bucket().hasRotted()) {
+            // The checks of deletions read manifests, which may be lost.
+            return rot.whyNotMended().stream().toList();
         }
         if (obsolete.isEmpty()) {
             obsolete = Optional.of(awaitsDeletions && areRight(nodes) ? checker.findObsolete() : List.of());

@@ -14,13 +14,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * Checks the rules that make a deposed leader harmless, at each manifest and each deletion. The harm itself takes a leader that
  * is deposed for longer than objects are kept, which few runs have.
  */
 final class ManifestChecker {
-    private record Written(StepName name, long millis) {}
+    private record Written(String key, StepName name, long millis) {}
 
     /** By the folder of a group. */
     private final Map<String, List<Written>> manifests = new TreeMap<>();
@@ -28,7 +29,7 @@ final class ManifestChecker {
     /** By the folder of a group: the nodes that have written a manifest there, and know it. */
     private final Map<String, Set<Integer>> writers = new TreeMap<>();
 
-    void onPut(BucketShelf shelf, String name, AppliedEntries applied, long nowMillis) {
+    void onPut(BucketShelf shelf, String name, AppliedEntries applied, long nowMillis, Predicate<String> wasSpoilt) {
         List<Written> before = manifests.computeIfAbsent(shelf.keyOf(""), first -> new ArrayList<>());
         ArchiveManifest manifest = ArchiveManifest.get(shelf, name);
         StepName step = manifest.base().name();
@@ -45,6 +46,7 @@ final class ManifestChecker {
         for (Written other : before) {
             boolean wasListed = other.name().generation() < step.generation()
                     && other.millis() < electedMillis
+                    && !wasSpoilt.test(other.key())
                     && !Breaks.lieBetween(other.name().generation(), step.generation());
             require(
                     !wasListed || other.name().compareTo(parent) <= 0,
@@ -62,7 +64,7 @@ final class ManifestChecker {
                     shelf.keyOf(name),
                     parent);
         }
-        before.add(new Written(step, nowMillis));
+        before.add(new Written(shelf.keyOf(name), step, nowMillis));
     }
 
     void onAnswered(BucketShelf shelf, int node) {

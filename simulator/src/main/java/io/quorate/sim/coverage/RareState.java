@@ -258,6 +258,7 @@ public enum RareState {
     EXPIRED_TIME_REFUSED(600),
     RESTORED_BETWEEN_DECISION_AND_END(3_000),
     PACKS_ONLY_IN_BUCKET,
+    OBJECT_MENDED(600),
 
     // From here on, only the runs with an operator reach the states.
     OPERATOR_WAS_REFUSED(60),

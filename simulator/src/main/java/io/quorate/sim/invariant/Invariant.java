@@ -158,6 +158,10 @@ public enum Invariant {
     RESTORED_OFFSET_HAS_ITS_INPUT,
     /** The bucket has the packs of each voter's base, and the objects of the manifest that the next leader continues. */
     BASE_HAS_ITS_OBJECTS,
+    /** No node gives up a copy of records for an object that was never intact. */
+    LAST_COPY_IS_KEPT,
+    /** The status names a restore that would fail, within one pass of the checks. It names no damage of a bucket that has none. */
+    DAMAGE_IN_BUCKET_IS_NAMED,
     /** A leader continues the highest manifest, uses its own only while it leads, and deletes only after it has written one. */
     MANIFESTS_FORM_ONE_LINE,
     /** No node writes or deletes in the folder of another life, and a twin does so nowhere. */

@@ -24,8 +24,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -63,6 +66,9 @@ public final class SimulatedBucket {
         void onPut(int node, String key, boolean isAnswered);
 
         void onDeleted(String key);
+
+        /** A node has written a lost or damaged object again. */
+        void onMended(String key);
     }
 
     private final NavigableMap<String, byte[]> objects = new TreeMap<>();
@@ -80,6 +86,12 @@ public final class SimulatedBucket {
     /** By node: how each of its calls fails. */
     private final Map<Integer, ArchiveTrouble.Kind> outages = new TreeMap<>();
 
+    /** The keys of the objects that are lost or damaged. */
+    private final Set<String> spoilt = new TreeSet<>();
+
+    private final Set<String> everSpoilt = new TreeSet<>();
+    private Consumer<String> onFirstPut = key -> {};
+    private int passMillis;
     private int keepMillis;
     private boolean isCalm = true;
     private long lastFailureMillis = -1;
@@ -95,6 +107,7 @@ public final class SimulatedBucket {
         latencyMicrosMax = pick(1_000, 10_000, 40_000);
         longPermille = pick(0, 5, 20);
         failedPermille = pick(0, 20, 100);
+        passMillis = pick(20_000, 200_000, Integer.MAX_VALUE);
     }
 
     private int pick(int... choices) {
@@ -131,6 +144,41 @@ public final class SimulatedBucket {
         isCalm = calm;
     }
 
+    /** Lets the nodes read the whole bucket in this time, and shows each new object to a fault. Call it before the first node starts. */
+    public void expectRot(int millis, Consumer<String> onNewObject) {
+        passMillis = millis;
+        onFirstPut = onNewObject;
+    }
+
+    /** Loses an object, cuts it short, or flips one of its bits. */
+    public void spoil(String key) {
+        byte[] intact = Objects.requireNonNull(objects.remove(key));
+        spoilt.add(key);
+        everSpoilt.add(key);
+        int fate = prng.nextInt(5);
+        if (fate == 0) {
+            objects.put(key, Arrays.copyOf(intact, prng.nextInt(intact.length) / 2_048 * 2_048));
+        } else if (fate < 3) {
+            byte[] damaged = intact.clone();
+            damaged[prng.nextInt(damaged.length)] ^= 1;
+            objects.put(key, damaged);
+        }
+        timeline.note(time.nowNanos(), ALL, "! the bucket " + (fate < 3 ? "damages " : "loses ") + key);
+    }
+
+    public boolean isSpoilt(String key) {
+        return spoilt.contains(key);
+    }
+
+    public boolean wasSpoilt(String key) {
+        return everSpoilt.contains(key);
+    }
+
+    /** Whether any object was lost or damaged in this run. */
+    public boolean hasRotted() {
+        return !everSpoilt.isEmpty();
+    }
+
     public void beginOutage(int node) {
         ArchiveTrouble.Kind kind = FAILURES.get(prng.nextInt(FAILURES.size()));
         outages.put(node, kind);
@@ -162,7 +210,8 @@ public final class SimulatedBucket {
                 pool(ArchiveSetup.UPLOAD_THREADS, node + "-upload", threads, onThrown),
                 pool(ArchiveSetup.READ_THREADS, node + "-download", threads, onThrown),
                 intervalMillis,
-                keepMillis));
+                keepMillis,
+                new ArchiveSetup.Checks(passMillis, Integer.MAX_VALUE)));
     }
 
     private VirtualPool pool(int size, String label, NodeThreads threads, Consumer<Throwable> onThrown) {
@@ -237,7 +286,12 @@ public final class SimulatedBucket {
             if (content != null) {
                 objects.put(key, content);
                 timeline.note(time.nowNanos(), node, (isAnswered ? "puts " : "puts unanswered ") + key);
-                watcher.onPut(node, key, isAnswered);
+                if (spoilt.remove(key)) {
+                    watcher.onMended(key);
+                } else if (!wasSpoilt(key)) {
+                    watcher.onPut(node, key, isAnswered);
+                    onFirstPut.accept(key);
+                }
             }
         }
 

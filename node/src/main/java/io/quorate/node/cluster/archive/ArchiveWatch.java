@@ -29,7 +29,6 @@ public final class ArchiveWatch {
     private static final long SPAN_MILLIS = 300_000;
 
     private static final long SHORTEST_SPAN_MILLIS = 10_000;
-    private static final int NAMES_SHOWN = 5;
 
     private record Space(long atMillis, long freeBytes) {}
 
@@ -103,7 +102,10 @@ public final class ArchiveWatch {
                 seen.getUntilMs(),
                 overdueMillis,
                 trouble,
-                awaited.stream().limit(NAMES_SHOWN).map(GroupName::label).toList(),
+                awaited.stream()
+                        .limit(ArchiveStatus.NAMES_SHOWN)
+                        .map(GroupName::label)
+                        .toList(),
                 awaited.size(),
                 fullInMillis,
                 (int) bases.stream()
@@ -113,7 +115,11 @@ public final class ArchiveWatch {
                 (int) bases.stream()
                         .filter(base -> base.map(HeldBase::isLost).orElse(true))
                         .count(),
-                metadata.replica().isReadyLeader() ? formers.of(seen, now()) : List.of()));
+                metadata.replica().isReadyLeader() ? formers.of(seen, now()) : List.of(),
+                archive.faults(),
+                seen.getUrl(),
+                setup.keepMillis(),
+                archive.local().isCheckBehind()));
         return status.get();
     }
 

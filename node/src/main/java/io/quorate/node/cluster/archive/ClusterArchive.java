@@ -4,6 +4,7 @@ package io.quorate.node.cluster.archive;
 import io.quorate.internal.v1.ArchivedIndex;
 import io.quorate.internal.v1.VouchRequest;
 import io.quorate.internal.v1.VouchResponse;
+import io.quorate.node.api.ArchiveFault;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Result;
@@ -22,10 +23,13 @@ import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +50,7 @@ public final class ClusterArchive {
     private final Questions questions;
     private final Prng prng;
     private final Archive local;
+    private final RemotePacks remotePacks;
 
     /** Null unless this node leads the registry. */
     private @Nullable Receipts receipts;
@@ -72,6 +77,7 @@ public final class ClusterArchive {
         this.loop = replicas.context().loop();
         this.questions = questions;
         this.prng = prng;
+        this.remotePacks = new RemotePacks(metadata, replicas.reports());
         ArchivedReplica registry = metadata::replica;
         this.local = new Archive(
                 setup,
@@ -79,7 +85,7 @@ public final class ClusterArchive {
                 segmentBytes,
                 prng,
                 this::folder,
-                () -> metadata.registry().archive().getUntilMs(),
+                () -> metadata.registry().archive(),
                 groupId ->
                         groupId == GroupName.METADATA.groupId() ? Optional.of(registry) : replicas.archived(groupId));
         replicas.tierInto(local);
@@ -116,6 +122,24 @@ public final class ClusterArchive {
                 .or(() -> trouble)
                 .or(local::trouble)
                 .or(this::troubleOfReaders);
+    }
+
+    /** The worst first. */
+    List<ArchiveFault> faults() {
+        List<ArchiveFault> faults = new ArrayList<>(local.faults());
+        String url = local.setup().bucket().url();
+        Predicate<ArchiveTrouble> lacksReceipt = known -> known.kind() == ArchiveTrouble.Kind.MISSING;
+        if (url.equals(metadata.registry().archive().getUrl())) {
+            leading()
+                    .flatMap(Receipts::trouble)
+                    .filter(lacksReceipt)
+                    .ifPresent(known -> faults.add(new ArchiveFault(
+                            ArchiveFault.Harm.BACKUP, "", ArchiveFault.NO_RECORDS, "its receipts are gone", 0)));
+        } else if (trouble.filter(lacksReceipt).isPresent()) {
+            faults.addAll(remotePacks.unreachable("archive.url is " + url));
+        }
+        faults.sort(Comparator.comparing(ArchiveFault::harm));
+        return faults;
     }
 
     private Optional<ArchiveTrouble> troubleOfReaders() {
@@ -169,6 +193,9 @@ public final class ClusterArchive {
     /** Call at intervals. */
     public void housekeep() {
         onRegistryChanged();
+        metadata.replica().context().archive().ifPresent(access -> access.cache()
+                .takeSuspects()
+                .forEach(local::suspect));
         local.housekeep();
     }
 
@@ -186,8 +213,13 @@ public final class ClusterArchive {
     }
 
     private VouchResponse vouch(VouchRequest request) {
-        VouchResponse.Builder response =
-                VouchResponse.newBuilder().setUrl(local.setup().bucket().url());
+        VouchResponse.Builder response = VouchResponse.newBuilder()
+                .setUrl(local.setup().bucket().url())
+                .setKeepMs(local.setup().keepMillis());
+        if (request.getOnlySettings()) {
+            return response.build();
+        }
+        response.setHasRemotePacks(request.getWantedCount() == 0 && remotePacks.exist());
         if (request.getReceipt().isEmpty()) {
             checkedFolder = 0;
         } else if (request.getFolder() == checkedFolder && request.getReceipt().equals(checkedReceipt)) {

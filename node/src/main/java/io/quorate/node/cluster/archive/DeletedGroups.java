@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.archive;
 
 import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.node.replication.archive.ObjectReading;
 import io.quorate.node.replication.bucket.BucketShelf;
 import java.util.List;
 import java.util.Set;
@@ -26,8 +27,9 @@ final class DeletedGroups {
         for (int at = all.size() - 1; at >= 0; at--) {
             Receipt receipt = all.get(at);
             if (receipt.untilMillis() > 0 && receipt.untilMillis() < beforeMillis) {
-                ArchiveReceipt content = receipt.get(receipts);
-                if (content.getWrittenMs() < beforeMillis) {
+                ArchiveReceipt content =
+                        ObjectReading.unlessDamaged(() -> receipt.get(receipts)).orElse(null);
+                if (content != null && content.getWrittenMs() < beforeMillis) {
                     return deleteBefore(receipts, all, Math.min(receipt.number(), knownNumber), content);
                 }
             }

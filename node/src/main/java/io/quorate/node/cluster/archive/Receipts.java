@@ -13,6 +13,7 @@ import io.quorate.node.api.NodeEvent;
 import io.quorate.node.cluster.coordinator.runtime.Gather;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketException;
@@ -68,6 +69,7 @@ final class Receipts {
     private final ArchiveSetup setup;
     private final Prng prng;
     private final long term;
+    private final ReceiptCheck readBack;
     private Rounds rounds;
     private final List<Flush> flushes = new ArrayList<>();
 
@@ -84,6 +86,9 @@ final class Receipts {
     private boolean isDeleting;
     private long receiptedRound;
 
+    /** The {@code archive.keep} with which each node has answered last. */
+    private final Map<NodeId, Long> keepMillis = new TreeMap<>();
+
     // By the monotonic clock.
     private long checkDueMillis;
     private long writeDueMillis;
@@ -98,6 +103,7 @@ final class Receipts {
         this.context = metadata.replica().context();
         this.setup = node.local().setup();
         this.prng = prng;
+        this.readBack = new ReceiptCheck(node.local(), context);
         this.term = metadata.replica().core().term();
         this.rounds = new Rounds(metadata.registry(), context, term);
         this.checkDueMillis = now();
@@ -239,13 +245,47 @@ final class Receipts {
             } else if (claim != Claim.NONE) {
                 checkDueMillis = now() + setup.intervalMillis();
                 claim = Claim.CHECKED;
+                askForSettings();
                 rounds.beginForAll();
+                readBack.runIfDue(shelf, written.orElseThrow().number());
                 deleteIfDue();
                 succeed();
             } else {
-                put(ArchiveReceipt.newBuilder(), () -> claim = Claim.WRITTEN);
+                claimFolder();
             }
         });
+    }
+
+    private void claimFolder() {
+        put(ArchiveReceipt.newBuilder(), () -> claim = Claim.WRITTEN);
+    }
+
+    private void askForSettings() {
+        if (metadata.registry().features().isOn(Feature.CHECKED_ARCHIVE)) {
+            keepMillis.keySet().retainAll(metadata.members());
+            metadata.members()
+                    .forEach(member ->
+                            node.ask(member, request().setOnlySettings(true).build(), answer -> {
+                                if (answer.getKeepMs() > 0) {
+                                    keepMillis.put(member, answer.getKeepMs());
+                                }
+                            }));
+        }
+    }
+
+    /** The longest value counts. A node that has not answered may be the one that has it. */
+    private StoredArchive.Builder withKeep(StoredArchive before, long untilMillis) {
+        if (untilMillis == 0 || !metadata.registry().features().isOn(Feature.CHECKED_ARCHIVE)) {
+            return before.toBuilder();
+        }
+        long longest = metadata.members().stream()
+                .mapToLong(member -> keepMillis.getOrDefault(member, before.getKeepMs()))
+                .reduce(setup.keepMillis(), Math::max);
+        long keptFromMillis =
+                Math.min(before.getUntilMs(), untilMillis - (before.getKeepMs() == 0 ? longest : before.getKeepMs()));
+        return before.toBuilder()
+                .setKeepMs(longest)
+                .setKeptFromMs(Math.min(untilMillis, Math.max(before.getKeptFromMs(), keptFromMillis)));
     }
 
     private boolean isForeign(Receipt receipt) {
@@ -268,37 +308,62 @@ final class Receipts {
         claim = Claim.NONE;
         String url = setup.bucket().url();
         if (state().getUrl().equals(url)) {
-            lacks(
-                    receipt,
-                    "is gone, so the archive was emptied or is not mounted; bring it back, or set another archive.url to begin anew");
-        } else if (metadata.registry().topics().values().stream()
-                .anyMatch(topic -> topic.settings().isTiered())) {
-            lacks(
-                    receipt,
-                    "is not there, and tiered topics have records in " + state().getUrl()
-                            + "; copy all its objects here, or go back to that archive.url");
-        } else {
-            // One node with a mistyped URL must not give up the folder.
-            List<NodeId> members = List.copyOf(metadata.members());
-            VouchRequest request = request().setReceipt(receipt.name()).build();
-            Gather.<NodeId, VouchResponse>all(
-                    members, (member, answer) -> node.ask(member, request, answer), answers -> {
-                        if (!isOver()
-                                && 2
-                                                * answers.stream()
-                                                        .filter(answer ->
-                                                                answer.getUrl().equals(url))
-                                                        .count()
-                                        > members.size()) {
-                            beginAnew();
-                        } else {
-                            lacks(
-                                    receipt,
-                                    "is not there, and most nodes have another archive.url or do not answer; the archive is in "
-                                            + state().getUrl());
-                        }
-                    });
+            BucketShelf shelf = shelf();
+            // Other receipts show that this is the right place, and that it has only lost an object.
+            onBucket(() -> Receipt.list(shelf, 0).isEmpty(), isEmpty -> {
+                if (isEmpty) {
+                    lacks(
+                            receipt,
+                            "is gone, so the archive was emptied or is not mounted; bring it back, or set another archive.url to begin anew");
+                } else {
+                    claimFolder();
+                }
+            });
+            return;
         }
+        List<NodeId> members = List.copyOf(metadata.members());
+        List<Optional<NodeId>> leaders = metadata.registry().topics().values().stream()
+                .filter(topic ->
+                        metadata.registry().restores().unfinished(topic.name()).isEmpty())
+                .flatMap(topic -> topic.partitions().stream())
+                .map(partition ->
+                        metadata.registry().nameOf(partition.groupId()).flatMap(context.locator()::leaderOf))
+                .distinct()
+                .toList();
+        Set<NodeId> answered = new TreeSet<>();
+        VouchRequest request = request().setReceipt(receipt.name()).build();
+        Gather.<NodeId, VouchResponse>all(
+                members,
+                (member, then) -> node.ask(member, request, answer -> {
+                    if (!answer.getUrl().isEmpty()) {
+                        answered.add(member);
+                    }
+                    then.accept(answer);
+                }),
+                answers -> whyNotAnew(answers, leaders.stream().allMatch(leader -> leader.filter(answered::contains)
+                                .isPresent()))
+                        .ifPresentOrElse(why -> lacks(receipt, "is not there, and " + why), this::beginAnew));
+    }
+
+    /** @param answers one for each member */
+    private Optional<String> whyNotAnew(List<VouchResponse> answers, boolean haveLeadersAnswered) {
+        String former = state().getUrl();
+        if (answers.stream().anyMatch(VouchResponse::getHasRemotePacks)
+                || metadata.registry().topics().values().stream()
+                        .anyMatch(topic -> topic.settings().isTiered())) {
+            return Optional.of("tiered topics have records in " + former
+                    + "; copy all its objects here, or go back to that archive.url");
+        }
+        // One node with a mistyped URL must not give up the folder.
+        long agreeing = answers.stream()
+                .filter(answer -> answer.getUrl().equals(setup.bucket().url()))
+                .count();
+        if (isOver() || 2 * agreeing <= answers.size()) {
+            return Optional.of("most nodes have another archive.url or do not answer; the archive is in " + former);
+        }
+        return haveLeadersAnswered
+                ? Optional.empty()
+                : Optional.of("a partition whose leader does not answer may have records in " + former);
     }
 
     private void lacks(Receipt receipt, String why) {
@@ -328,9 +393,12 @@ final class Receipts {
 
     private void put(ArchiveReceipt.Builder content, Runnable onWritten) {
         Receipt receipt = new Receipt(state().getReservedNumber() + 1, prng.nextLong(), content.getUntilMs());
+        StoredArchive.Builder reserved = withKeep(state(), content.getUntilMs())
+                .setReservedNumber(receipt.number())
+                .setReservedRandom(receipt.random());
         ArchiveReceipt all = content.setClusterId(node.clusterId())
                 .setWrittenMs(context.time().millis())
-                .setKeepMs(setup.keepMillis())
+                .setKeepMs(Math.max(setup.keepMillis(), reserved.getKeepMs()))
                 .build();
         BucketShelf shelf = shelf();
         Supplier<Receipt> upload = () -> {
@@ -338,7 +406,7 @@ final class Receipts {
             return receipt;
         };
         commit(
-                state().toBuilder().setReservedNumber(receipt.number()).setReservedRandom(receipt.random()),
+                reserved,
                 () -> onBucket(
                         upload,
                         written -> commit(
@@ -363,6 +431,7 @@ final class Receipts {
         BucketShelf shelf = shelf();
         long known = Receipt.ofName(state().getReceipt()).orElseThrow().number();
         long beforeMillis = node.local().expiredBefore();
+
         context.loop()
                 .offload(
                         setup.uploads(),

@@ -7,6 +7,7 @@ import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Finding.Severity;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.text.TimeSpan;
+import io.quorate.v1.ArchiveHarm;
 import io.quorate.v1.ArchiveProgress;
 import io.quorate.v1.ArchiveTroubleKind;
 import io.quorate.v1.DescribeClusterResponse;
@@ -23,11 +24,11 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Says until when everything is archived, and what hinders the archive. Only an overdue backup makes a cluster degraded.
+ * Says until when everything is archived, and what hinders the archive. Only an overdue or damaged backup makes a cluster degraded.
  * Trouble that passes within the backup's slack is a warning.
  *
  * @param newest the answer of the node with the newest registry
- * @param byNode the nodes that have an {@code archive.url}
+ * @param byNode the nodes that have an {@code archive.url}, or records that need one
  * @param lacking the admitted nodes that have none
  * @param allAnswered whether each node has reported on the archive
  */
@@ -37,14 +38,17 @@ public record ArchiveDiagnosis(
         List<Integer> lacking,
         boolean isEnabled,
         boolean allAnswered) {
-    /** Empty if no node has an {@code archive.url}, whatever the registry remembers. */
+    /** Empty if no node has or needs an {@code archive.url}, whatever the registry remembers. */
     static Optional<ArchiveDiagnosis> of(Collection<DescribeClusterResponse> answers) {
         NavigableMap<Integer, ArchiveProgress> byNode = new TreeMap<>();
         List<Integer> lacking = new ArrayList<>();
         for (DescribeClusterResponse answer : answers) {
             if (answer.hasArchive()) {
                 byNode.put(answer.getNodeId(), answer.getArchive());
-            } else if (answer.hasClock() && answer.getFeatureLevel() >= Feature.ARCHIVE.level()) {
+            }
+            if (answer.getArchive().getUrl().isEmpty()
+                    && answer.hasClock()
+                    && answer.getFeatureLevel() >= Feature.ARCHIVE.level()) {
                 lacking.add(answer.getNodeId());
             }
         }
@@ -67,10 +71,35 @@ public record ArchiveDiagnosis(
                 .isEmpty();
     }
 
+    /** Whether a restore to the last receipt may fail, or records cannot be read. */
+    public boolean isDamaged() {
+        return !damage().isEmpty();
+    }
+
+    /** Each of these findings makes the cluster degraded. */
+    List<Finding> damage() {
+        return BucketDamage.findings(byNode, harm -> harm != ArchiveHarm.ARCHIVE_HARM_HISTORY);
+    }
+
+    boolean hasUnreadableRecords() {
+        return !BucketDamage.findings(
+                        byNode,
+                        harm -> harm == ArchiveHarm.ARCHIVE_HARM_LOST || harm == ArchiveHarm.ARCHIVE_HARM_UNREACHABLE)
+                .isEmpty();
+    }
+
+    /** The bucket that has the last receipt. A node's own {@code archive.url} may name another. */
+    public String url() {
+        return newest.getUntilMs() == 0 || newest.getReceiptUrl().isEmpty() ? newest.getUrl() : newest.getReceiptUrl();
+    }
+
     /** Without a full stop. */
     public String sentence() {
+        if (isDamaged()) {
+            return "the archive is damaged or out of reach, so no time is known to be restorable";
+        }
         if (newest.getUntilMs() > 0) {
-            return "everything until " + time(newest.getUntilMs()) + " is archived in " + newest.getUrl();
+            return "everything until " + time(newest.getUntilMs()) + " is archived in " + url();
         }
         return "the first backup into " + newest.getUrl()
                 + (isEnabled ? " is not complete yet" : " waits for feature level " + Feature.ARCHIVE.level());
@@ -109,6 +138,9 @@ public record ArchiveDiagnosis(
         if (isOverdue() || !troubled().isEmpty()) {
             addDisks(findings);
         }
+        BucketDamage.findings(byNode, harm -> harm == ArchiveHarm.ARCHIVE_HARM_HISTORY)
+                .forEach(findings::add);
+        addSettings(findings);
         addFormers(findings);
         return findings.worstFirst();
     }
@@ -184,6 +216,32 @@ public record ArchiveDiagnosis(
                 words.get(1));
     }
 
+    private void addSettings(Findings findings) {
+        long longest =
+                byNode.values().stream().mapToLong(ArchiveProgress::getKeepMs).reduce(0, Math::max);
+        List<Integer> shorter = nodes(node -> node.getKeepMs() > 0 && node.getKeepMs() < longest);
+        if (!shorter.isEmpty()) {
+            findings.add(
+                    Cause.ARCHIVE_SETTINGS,
+                    Severity.WARNING,
+                    "archive.keep is " + TimeSpan.age(longest) + " on "
+                            + PartitionEvidence.names(nodes(node -> node.getKeepMs() == longest)) + ", but shorter on "
+                            + PartitionEvidence.names(shorter),
+                    List.of(),
+                    "give all nodes the same value; from feature level " + Feature.CHECKED_ARCHIVE.level()
+                            + " on, the longest counts");
+        }
+        List<Integer> behind = nodes(ArchiveProgress::getCheckBehind);
+        if (!behind.isEmpty()) {
+            findings.add(
+                    Cause.ARCHIVE_SETTINGS,
+                    Severity.WARNING,
+                    "the bucket is not read back within archive.check_period by " + PartitionEvidence.names(behind),
+                    List.of(),
+                    "raise archive.check_bytes_per_second, or that period");
+        }
+    }
+
     private void addDisks(Findings findings) {
         String fall = byNode.entrySet().stream()
                 .filter(node -> node.getValue().hasFullInMs())
@@ -227,6 +285,7 @@ public record ArchiveDiagnosis(
                                             + " may delete the originals")
                                     .orElse(""));
         } else if (allAnswered
+                && !isDamaged()
                 && nodes(node -> node.getUnknownReplicas() > 0
                                 || node.getUntilMs() == 0
                                 || !node.getFolder().equals(newest.getFolder()))

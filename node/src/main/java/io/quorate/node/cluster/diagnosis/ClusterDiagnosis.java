@@ -59,6 +59,8 @@ public final class ClusterDiagnosis {
         cluster.archive()
                 .flatMap(ArchiveDiagnosis::overdue)
                 .ifPresent(late -> problems.add(new Problem(late, 0, List.of())));
+        cluster.archive().ifPresent(archive -> archive.damage()
+                .forEach(damage -> problems.add(new Problem(damage, 0, List.of()))));
     }
 
     /** Those of the nodes come first. A sentence that has its remedy in it has no further one. */
@@ -88,7 +90,12 @@ public final class ClusterDiagnosis {
                         Health.Level.DEGRADED,
                         "degraded: " + all + "; "
                                 + (unreported.isEmpty()
-                                        ? "everything is served" + butKafka()
+                                        ? (cluster.archive()
+                                                                .filter(ArchiveDiagnosis::hasUnreadableRecords)
+                                                                .isPresent()
+                                                        ? "all else is served"
+                                                        : "everything is served")
+                                                + butKafka()
                                         : noneKnown("outage", unreported)));
     }
 

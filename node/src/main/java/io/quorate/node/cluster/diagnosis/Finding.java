@@ -76,6 +76,10 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         /** The next receipt is overdue. */
         ARCHIVE_LATE,
         ARCHIVE_TROUBLE,
+        /** Objects are missing, damaged or out of reach. */
+        ARCHIVE_DAMAGED,
+        /** The nodes differ in {@code archive.keep}, or their checks are too slow. */
+        ARCHIVE_SETTINGS,
         /** Only some nodes have an {@code archive.url}. */
         ARCHIVE_NOT_SET,
         ARCHIVE_FILLS_DISKS,

@@ -79,7 +79,8 @@ final class StatusReport {
         }
         tally.zones.ifPresent(zones -> addZones(zones, doubt.isPresent()));
         cluster.archive().ifPresent(archive -> status.getArchiveBuilder()
-                .setUrl(archive.newest().getUrl())
+                .setUrl(archive.url())
+                .setDamaged(archive.isDamaged())
                 .setUntilMs(archive.newest().getUntilMs())
                 .setOverdue(archive.isOverdue()));
         return status.setClusterId(cluster.clusterId())

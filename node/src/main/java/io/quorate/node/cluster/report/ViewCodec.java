@@ -19,6 +19,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.metadata.ListenerCodec;
 import io.quorate.node.cluster.security.AccessMessages;
+import io.quorate.v1.ArchiveHarm;
 import io.quorate.v1.ArchiveProgress;
 import io.quorate.v1.ArchiveTroubleKind;
 import io.quorate.v1.Clock;
@@ -178,6 +179,17 @@ public final class ViewCodec {
                                 .setExpiresMs(former.expiresMillis())
                                 .build())
                         .toList());
+        archive.setReceiptUrl(status.receiptUrl())
+                .setKeepMs(status.keepMillis())
+                .setCheckBehind(status.isCheckBehind())
+                .setDamageTotal(status.faults().size());
+        status.faults().stream().limit(ArchiveStatus.NAMES_SHOWN).forEach(fault -> archive.addDamageBuilder()
+                .setHarm(ArchiveHarm.valueOf("ARCHIVE_HARM_" + fault.harm()))
+                .setPartition(fault.partition())
+                .setFirstOffset(fault.records().firstOffset())
+                .setNextOffset(fault.records().nextOffset())
+                .setCause(fault.cause())
+                .setBeforeMs(fault.beforeMillis()));
         status.fullInMillis().ifPresent(archive::setFullInMs);
         status.trouble().ifPresent(trouble -> archive.getTroubleBuilder()
                 .setKind(ArchiveTroubleKind.valueOf("ARCHIVE_TROUBLE_KIND_" + trouble.kind()))

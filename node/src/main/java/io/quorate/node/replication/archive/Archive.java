@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.archive;
 
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.Vouch;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.ArchiveFault;
 import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketException;
@@ -24,6 +29,7 @@ import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,8 +38,8 @@ public final class Archive {
 
     private static final Logger LOG = LoggerFactory.getLogger(Archive.class);
 
-    /** Each holds a piece of the log and a part of an upload. The other threads are for receipts and checks. */
-    private static final int STEPS_AT_ONCE = ArchiveSetup.UPLOAD_THREADS - 2;
+    /** Each holds a piece of the log and a part of an upload. The other threads are for receipts, checks and tiering. */
+    private static final int STEPS_AT_ONCE = 6;
 
     /** One question wakes at most this many groups. */
     private static final int BARRIERS_AT_ONCE = 256;
@@ -45,9 +51,14 @@ public final class Archive {
     private final int packBytes;
     private final Prng prng;
     private final LongSupplier folder;
-    private final LongSupplier archivedUntil;
+    private final Supplier<StoredArchive> registry;
     private final LongFunction<Optional<? extends ArchivedReplica>> replicas;
     private final Turns turns = new Turns(STEPS_AT_ONCE);
+    private final Turns checks = new Turns(2);
+    private final Turns deletions = new Turns(2);
+
+    /** One at a time, so that its rate is that of the node. */
+    private final Turns readBacks = new Turns(1);
 
     /** By group id. */
     private final Map<Long, Archiver> archivers = new TreeMap<>();
@@ -63,7 +74,7 @@ public final class Archive {
     /**
      * @param packBytes the size of this node's segments
      * @param folder gives 0 while this node must not write
-     * @param archivedUntil gives the time of the last receipt; 0 if there is none
+     * @param registry gives the registry's state of the archive
      */
     public Archive(
             ArchiveSetup setup,
@@ -71,14 +82,14 @@ public final class Archive {
             int packBytes,
             Prng prng,
             LongSupplier folder,
-            LongSupplier archivedUntil,
+            Supplier<StoredArchive> registry,
             LongFunction<Optional<? extends ArchivedReplica>> replicas) {
         this.setup = setup;
         this.time = time;
         this.packBytes = packBytes;
         this.prng = prng;
         this.folder = folder;
-        this.archivedUntil = archivedUntil;
+        this.registry = registry;
         this.replicas = replicas;
     }
 
@@ -95,11 +106,30 @@ public final class Archive {
     public long expiredBefore() {
         noteReceipt();
         long neededMillis = Collections.min(receiptMillis);
-        return setup.expiredBefore(Math.min(time.earliestMillis(), neededMillis + setup.keepMillis()));
+        // A restore begins at the receipt before its time, hence the margin.
+        return Math.min(time.earliestMillis() - keepMillis(), neededMillis) - 2 * setup.intervalMillis();
+    }
+
+    /** The longest {@code archive.keep} of all nodes. */
+    public long keepMillis() {
+        return Math.max(setup.keepMillis(), registry.get().getKeepMs());
+    }
+
+    /** No node has deleted an object that a restore from this time on needs, even if {@code archive.keep} was shorter once. */
+    long keptFromMillis() {
+        return Math.min(
+                archivedUntil(),
+                Math.max(
+                        registry.get().getKeptFromMs(), Math.max(time.millis(), time.earliestMillis()) - keepMillis()));
+    }
+
+    /** The time of the last receipt; 0 if there is none. */
+    long archivedUntil() {
+        return registry.get().getUntilMs();
     }
 
     private void noteReceipt() {
-        long untilMillis = archivedUntil.getAsLong();
+        long untilMillis = archivedUntil();
         if (untilMillis != receiptMillis.getLast()) {
             receiptMillis.removeFirst();
             receiptMillis.addLast(untilMillis);
@@ -112,6 +142,18 @@ public final class Archive {
 
     Turns turns() {
         return turns;
+    }
+
+    Turns checks() {
+        return checks;
+    }
+
+    Turns deletions() {
+        return deletions;
+    }
+
+    Turns readBacks() {
+        return readBacks;
     }
 
     StepName nextStep(long term) {
@@ -165,10 +207,68 @@ public final class Archive {
         return archiverOf(groupId).flatMap(Archiver::usedManifest);
     }
 
+    /** Whether compaction has dropped records from a replica's base that the archived one still has. */
+    public static boolean isCompactedFurther(Manifest held, Manifest archived) {
+        List<Pack> kept = held.packsAfter(archived.startOffset());
+        return !kept.isEmpty()
+                && (held.sweptOffset() > archived.sweptOffset()
+                        || (held.sweptOffset() == archived.sweptOffset()
+                                && lastCompaction(kept).compareTo(lastCompaction(archived.packs())) > 0));
+    }
+
+    private static StepName lastCompaction(List<Pack> packs) {
+        return packs.stream()
+                .filter(pack -> !pack.isVerbatim())
+                .map(Pack::step)
+                .max(Comparator.naturalOrder())
+                .orElse(StepName.NONE);
+    }
+
+    /** The range of offsets in which these packs lie. */
+    public static LostRecords recordsOf(List<Pack> packs) {
+        return new LostRecords(
+                packs.stream().mapToLong(Pack::baseOffset).min().orElse(0),
+                packs.stream().mapToLong(Pack::nextOffset).max().orElse(0));
+    }
+
+    private Stream<Archiver> working() {
+        return archivers.values().stream().filter(archiver -> !archiver.isOver());
+    }
+
+    /** Has an object checked soon, if this node leads its group. */
+    public void suspect(String key) {
+        List<String> path = List.of(key.split("/", -1));
+        if (key.startsWith(BucketShelf.nameOf(folder()))) {
+            archiverOf(Long.parseLong(path.get(1)))
+                    .ifPresent(archiver -> archiver.check().suspect(path.get(2)));
+        }
+    }
+
+    /** Whether this leader knows that the object of one of these packs is missing or damaged. */
+    public boolean isAnyFlawed(long groupId, List<Pack> packs) {
+        return archiverOf(groupId)
+                .filter(archiver -> archiver.check().isAnyFlawed(packs))
+                .isPresent();
+    }
+
+    /** The packs of a leader's base that are only in the bucket, are missing or damaged there, and could not be mended. */
+    public List<Pack> lostPacks(long groupId) {
+        return archiverOf(groupId).map(Archiver::lostPacks).orElse(List.of());
+    }
+
+    /** One for each group that this node leads, and whose folder has a flaw. */
+    public List<ArchiveFault> faults() {
+        return working().flatMap(archiver -> archiver.fault().stream()).toList();
+    }
+
+    /** Whether the rate of the checks is too low to read all objects within a pass. */
+    public boolean isCheckBehind() {
+        return working().anyMatch(archiver -> archiver.check().isBehind());
+    }
+
     /** The trouble that has lasted longest. */
     public Optional<ArchiveTrouble> trouble() {
-        return archivers.values().stream()
-                .filter(archiver -> !archiver.isOver())
+        return working()
                 .flatMap(archiver -> archiver.trouble().stream())
                 .min(Comparator.comparingLong(ArchiveTrouble::sinceMillis));
     }

@@ -59,6 +59,10 @@ public record ArchiveManifest(
     private static final int MAX_ANCESTORS = 128;
 
     public record Ancestor(String name, long madeMillis) {
+        long snapshotIndex() {
+            return Location.ofName(0, name).orElseThrow().firstIndex();
+        }
+
         long lastIndex() {
             return Location.ofName(0, name).orElseThrow().lastIndex();
         }
@@ -86,6 +90,10 @@ public record ArchiveManifest(
 
     ArchiveManifest withBase(Manifest other) {
         return new ArchiveManifest(other, snapshot, snapshotOffset, madeMillis, wholeSinceMillis, ancestors);
+    }
+
+    ArchiveManifest withoutSnapshot() {
+        return new ArchiveManifest(base, Optional.empty(), 0, madeMillis, wholeSinceMillis, ancestors);
     }
 
     ArchiveManifest withSnapshot(Location at, long nextOffset) {
@@ -137,6 +145,28 @@ public record ArchiveManifest(
                 ? List.of()
                 : Stream.concat(ancestors.stream(), Stream.of(new Ancestor(name(), madeMillis)))
                         .toList();
+    }
+
+    /** The one of the lineage at which the restores from this time on begin; empty if they begin at index 1. Gaps are left out. */
+    Optional<Ancestor> startFor(long millis) {
+        List<Ancestor> whole = lineage().stream()
+                .filter(each -> each.madeMillis() >= Math.min(madeMillis, wholeSinceMillis))
+                .toList();
+        return whole.stream()
+                .filter(each -> each.madeMillis() < millis)
+                .reduce((older, newer) -> newer)
+                // A restored topic begins with a snapshot at index 1.
+                .or(() ->
+                        whole.stream().findFirst().filter(first -> wholeSinceMillis > 0 || first.snapshotIndex() == 1));
+    }
+
+    /** A time from which on the manifests need no entry up to this index. */
+    long passedMillis(long index) {
+        return ancestors.stream()
+                .filter(each -> each.snapshotIndex() >= index)
+                .mapToLong(Ancestor::madeMillis)
+                .findFirst()
+                .orElse(madeMillis);
     }
 
     // ---- objects

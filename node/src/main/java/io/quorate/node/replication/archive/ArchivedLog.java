@@ -23,6 +23,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The objects in the folder of one group, as one list has shown them. Packs may overlap. A missing or damaged object is a
@@ -75,6 +76,20 @@ public final class ArchivedLog {
     public ArchivedLog only(Predicate<Location> isWanted) {
         return new ArchivedLog(
                 shelf, items.stream().filter(item -> isWanted.test(item.at())).toList());
+    }
+
+    ArchivedLog without(Set<String> names) {
+        return new ArchivedLog(
+                shelf,
+                items.stream().filter(item -> !names.contains(item.name())).toList());
+    }
+
+    ArchivedLog with(Item written) {
+        return new ArchivedLog(
+                shelf,
+                Stream.concat(items.stream(), Stream.of(written))
+                        .sorted(Comparator.comparing(item -> item.at().step()))
+                        .toList());
     }
 
     /** Leaves out the objects that a break separates from this generation, such as that of an accepted loss. */

@@ -3,20 +3,26 @@ package io.quorate.node.replication.archive;
 
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.ArchiveFault;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.StepName;
-import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.TermStarts;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +37,9 @@ import org.slf4j.LoggerFactory;
  *       that, and lists it. So each manifest with a higher name descends from it.
  *   <li>It deletes only by a manifest that it has used, or by an ancestor of one; see {@link ArchivedLog#obsoleteAfter}.
  * </ol>
+ *
+ * <p>If an object of the manifest cannot be mended, the leader archives its replica anew. It collects that in a <em>draft</em>,
+ * and writes no manifest until the draft has come as far. So no manifest needs entries that an earlier one has let go.
  *
  * <p>Event loop only.
  */
@@ -51,6 +60,8 @@ final class Archiver {
     private final Leadership leader;
     private final Vouches vouches;
     private final Rebase rebase;
+    private final FolderCheck check;
+    private final Deletion deletion;
     private final Runnable turn;
 
     private boolean isListed;
@@ -67,6 +78,16 @@ final class Archiver {
 
     private long wantedIndex;
     private int tailPacks;
+
+    private Optional<ArchiveManifest> draft = Optional.empty();
+
+    /** Whether the draft has the replica's base yet. Before, it has only the packs that need no second upload. */
+    private boolean isDraftBased;
+
+    /** The draft's snapshot must reach this index. */
+    private long draftIndex;
+
+    private boolean isRenewalWanted;
 
     /** No full pack could be made while this was the newest snapshot. */
     private long unfitSnapshotIndex = -1;
@@ -92,7 +113,9 @@ final class Archiver {
         this.time = replica.context().time();
         this.leader = new Leadership(node, replica, folder);
         this.vouches = new Vouches(leader, replica);
-        this.rebase = new Rebase(leader, replica);
+        this.rebase = new Rebase(leader, replica, node.setup().intervalMillis());
+        this.check = new FolderCheck(node, this, leader, source);
+        this.deletion = new Deletion(node, leader, replica, check);
         this.turn = () ->
                 replica.context().loop().execute(() -> next().orElse(this::end).run());
     }
@@ -102,7 +125,81 @@ final class Archiver {
     }
 
     Optional<ArchiveTrouble> trouble() {
-        return trouble;
+        return trouble.or(deletion::trouble).or(check::trouble);
+    }
+
+    FolderCheck check() {
+        return check;
+    }
+
+    ArchiveManifest manifest() {
+        return manifest;
+    }
+
+    long archivedIndex() {
+        return archivedIndex;
+    }
+
+    /** Those of these packs that the replica's base has in the same place, and that are not trimmed. */
+    List<Pack> heldAmong(Collection<Pack> packs) {
+        Manifest held = replica.base().manifest();
+        return packs.stream()
+                .filter(pack -> pack.nextOffset() > replica.lowWatermark()
+                        && held.packsAfter(pack.baseOffset()).stream().limit(1).anyMatch(pack::equals))
+                .toList();
+    }
+
+    /** See {@link Archive#lostPacks}. */
+    List<Pack> lostPacks() {
+        return heldAmong(Stream.concat(check.lost().stream(), rebase.lost().stream())
+                .distinct()
+                .toList());
+    }
+
+    Optional<ArchiveFault> fault() {
+        List<Pack> uncopied = heldAmong(rebase.lost());
+        return uncopied.isEmpty()
+                ? check.fault()
+                : Optional.of(new ArchiveFault(
+                        ArchiveFault.Harm.LOST,
+                        replica.name().label(),
+                        Archive.recordsOf(lostPacks()),
+                        leader.shelf().keyOfPack(uncopied.get(0).location().orElseThrow()) + " is missing or damaged",
+                        0));
+    }
+
+    /** Has a further manifest written soon. */
+    void renew() {
+        isRenewalWanted = manifest.madeMillis() != 0;
+    }
+
+    /** Begins a draft, if the manifest or its tail still needs one of these objects. */
+    void replace(List<ArchivedObject> lost) {
+        Predicate<ArchivedLog.Item> isNeeded = manifest.needs();
+        long lastIndex =
+                lost.stream().mapToLong(object -> object.at().lastIndex()).reduce(0, Math::max);
+        if (draft.isEmpty()
+                && (lastIndex > manifest.snapshotIndex()
+                        || lost.stream()
+                                .anyMatch(object ->
+                                        isNeeded.test(new ArchivedLog.Item(object.name(), 0, object.at()))))) {
+            beginDraft(
+                    new LinkedHashSet<>(lost.stream()
+                            .flatMap(object -> object.row().stream())
+                            .toList()),
+                    lastIndex);
+        }
+    }
+
+    private void beginDraft(Set<Pack> lost, long lastIndex) {
+        Manifest base = manifest.base();
+        List<Pack> kept =
+                base.packs().stream().filter(pack -> !lost.contains(pack)).toList();
+        draft = Optional.of(
+                manifest.withBase(base.withPacks(kept, base.floor())).withoutSnapshot());
+        isDraftBased = false;
+        draftIndex = Math.max(lastIndex, manifest.snapshotIndex());
+        unfitSnapshotIndex = -1;
     }
 
     Vouches vouches() {
@@ -126,6 +223,19 @@ final class Archiver {
     }
 
     void housekeep() {
+        if (isListed && !replica.isBeingReplaced()) {
+            check.housekeep();
+            Manifest held = replica.base().manifest();
+            if (draft.isEmpty()
+                    && !source.isCompacted()
+                    && held.floor() <= manifest.base().floor()
+                    && Archive.isCompactedFurther(held, manifest.base())) {
+                beginDraft(Set.of(), 0);
+            }
+            if (isDraftBased && !isBusy && draft.isPresent() && next().isEmpty()) {
+                endSegmentForDraft();
+            }
+        }
         if (isListed && !source.isCompacted() && !replica.isBeingReplaced()) {
             List<SegmentInfo> segments = replica.store().segments();
             long activeFrom = segments.get(segments.size() - 1).baseIndex();
@@ -139,9 +249,25 @@ final class Archiver {
         enterIfDue();
     }
 
+    /** The manifest may come from a leader whose segments have ended elsewhere. */
+    private void endSegmentForDraft() {
+        List<SegmentInfo> segments = replica.store().segments();
+        SegmentInfo active = segments.get(segments.size() - 1);
+        if (replica.upkeep().snapshotIndex() < active.baseIndex() - 1) {
+            if (replica.appliedIndex() >= active.baseIndex() - 1) {
+                replica.upkeep().cover(active.baseIndex() - 1, 1);
+            }
+        } else if (source.log().stableOffset() >= active.baseOffset()) {
+            unfitSnapshotIndex = -1;
+            replica.upkeep().sealSegment();
+        }
+    }
+
     /** Gives up the node's turn, which a bug in the replica may have kept. */
     void stop() {
         node.turns().leave(turn);
+        check.stop();
+        deletion.stop();
     }
 
     private void enterIfDue() {
@@ -160,12 +286,15 @@ final class Archiver {
             return Optional.of(this::list);
         }
         boolean isRebaseDue = rebase.isDue(manifest, source.isCompacted());
-        Optional<Runnable> rebasing = Optional.<Runnable>of(this::rebase)
-                .filter(step -> isRebaseDue && replica.base().isWhole() && !replica.isBehindBase());
+        Optional<Runnable> rebasing = Optional.<Runnable>of(this::rebase).filter(step -> isRebaseDue && mayRebase());
         if (hasGap()) {
             return rebasing;
         }
         Optional<Runnable> tail = Optional.<Runnable>of(this::packTail).filter(step -> wantedIndex > archivedIndex);
+        if (draft.isPresent()) {
+            // A manifest ends the draft, so only this leader's first one is written.
+            return tail.or(() -> isUsed ? Optional.empty() : renewal()).or(() -> nextOfDraft(draft.orElseThrow()));
+        }
         if (isRebaseDue || (trouble.isPresent() && tail.isPresent())) {
             return tail.or(() -> rebasing).or(this::renewal).or(this::deletion);
         }
@@ -177,27 +306,58 @@ final class Archiver {
         return replica.store().firstIndex() > archivedIndex + 1;
     }
 
+    private boolean mayRebase() {
+        return replica.base().isWhole() && !replica.isBehindBase();
+    }
+
+    private Optional<Runnable> nextOfDraft(ArchiveManifest content) {
+        Consumer<ArchiveManifest> extend = further -> {
+            draft = Optional.of(further);
+            isDraftBased = true;
+            succeed();
+        };
+        if (!isDraftBased || rebase.isDue(content, source.isCompacted())) {
+            return Optional.<Runnable>of(
+                            () -> rebase.step(content, made -> made.ifPresentOrElse(extend, this::succeed), this::fail))
+                    .filter(step -> mayRebase());
+        }
+        return content.snapshotIndex() >= draftIndex
+                ? Optional.of(() -> publishAfterTail(content))
+                : fullPack(content, extend);
+    }
+
     // ---- steps
 
     private void list() {
+        leader.onBucket(() -> ArchivedLog.list(leader.shelf()), all -> continueNewest(all, ownAmong(all)), this::fail);
+    }
+
+    private void continueNewest(ArchivedLog all, ArchivedLog own) {
         leader.onBucket(
-                () -> ArchivedLog.list(leader.shelf()),
-                all -> {
-                    ArchivedLog own = all.inHistoryOf(leader.term()).only(this::fitsLog);
-                    leader.onBucket(
-                            own::newestManifest,
-                            newest -> {
-                                isListed = true;
-                                manifest = newest;
-                                archivedIndex = own.reachFrom(newest.snapshotIndex());
-                                tailPacks = own.packsByFirstIndex(newest.snapshotIndex())
-                                        .size();
-                                mayHaveObsolete = !all.obsoleteAfter(newest).isEmpty();
-                                succeed();
-                            },
-                            this::fail);
+                () -> ObjectReading.unlessDamaged(own::newestManifest),
+                found -> {
+                    if (found.isEmpty()) {
+                        String damaged = own.manifests().get(0).name();
+                        check.suspect(damaged);
+                        continueNewest(all, own.without(Set.of(damaged)));
+                        return;
+                    }
+                    isListed = true;
+                    manifest = found.get();
+                    archivedIndex = own.reachFrom(manifest.snapshotIndex());
+                    tailPacks = own.packsByFirstIndex(manifest.snapshotIndex()).size();
+                    mayHaveObsolete = !all.obsoleteAfter(manifest).isEmpty();
+                    if (!all.items().isEmpty() || replica.base().floor() > 0) {
+                        check.soon();
+                    }
+                    succeed();
                 },
                 this::fail);
+    }
+
+    /** Leaves out the objects of other histories. */
+    ArchivedLog ownAmong(ArchivedLog all) {
+        return all.inHistoryOf(leader.term()).only(this::fitsLog);
     }
 
     /** A leader that has lost entries, such as those of a journal, has given their indexes to later ones. */
@@ -214,10 +374,7 @@ final class Archiver {
     }
 
     private void packTail(Runnable then) {
-        long last = replica.store().segments().stream()
-                .filter(segment -> segment.isSealed() && segment.lastIndex() > archivedIndex)
-                .mapToLong(SegmentInfo::lastIndex)
-                .reduce(replica.appliedIndex(), Math::min);
+        long last = leader.lastIndexOfPackFrom(archivedIndex + 1);
         new PackUpload(
                         leader,
                         leader.nextLocation(archivedIndex + 1, last),
@@ -232,8 +389,7 @@ final class Archiver {
     }
 
     private Optional<Runnable> fullPack() {
-        long snapshotIndex = replica.upkeep().snapshotIndex();
-        if (source.isCompacted() || snapshotIndex == unfitSnapshotIndex) {
+        if (source.isCompacted() || replica.upkeep().snapshotIndex() == unfitSnapshotIndex) {
             return Optional.empty();
         }
         Manifest base = manifest.base();
@@ -242,10 +398,16 @@ final class Archiver {
             // The pack will begin at the floor, so only the tail can have the entries before it.
             return Optional.of(this::packTail);
         }
-        return FullPack.ifDue(leader, source, manifest, node.packBytes())
+        return fullPack(manifest, this::publish);
+    }
+
+    private Optional<Runnable> fullPack(ArchiveManifest before, Consumer<ArchiveManifest> then) {
+        long snapshotIndex = replica.upkeep().snapshotIndex();
+        return FullPack.ifDue(leader, source, before, node.packBytes())
+                .filter(pack -> snapshotIndex != unfitSnapshotIndex)
                 .map(pack -> () -> pack.start(
-                        source.log().outcomesFrom(base.floor()),
-                        made -> made.ifPresentOrElse(this::publish, () -> {
+                        source.log().outcomesFrom(before.base().floor()),
+                        made -> made.ifPresentOrElse(then, () -> {
                             unfitSnapshotIndex = snapshotIndex;
                             succeed();
                         }),
@@ -268,8 +430,8 @@ final class Archiver {
     /** Writes only a manifest: one without the packs that are trimmed, or the first one that this leader may use. */
     private Optional<Runnable> renewal() {
         Manifest base = manifest.base();
-        boolean isDue = base.packsAfter(replica.lowWatermark()).size()
-                        < base.packs().size()
+        boolean isDue = isRenewalWanted
+                || base.packsAfter(replica.lowWatermark()).size() < base.packs().size()
                 || (!isUsed
                         && ((isWantedForBase && base.floor() > 0) || expired().isPresent()));
         return isDue ? Optional.of(() -> publish(manifest)) : Optional.empty();
@@ -322,7 +484,10 @@ final class Archiver {
         manifest = next;
         isUsed = true;
         mayHaveObsolete = true;
+        draft = Optional.empty();
+        isRenewalWanted = false;
         rebase.onManifest();
+        check.onManifest();
         succeed();
     }
 
@@ -340,6 +505,8 @@ final class Archiver {
 
     private Optional<Runnable> deletion() {
         boolean mayDelete = isUsed
+                && !deletion.isBusy()
+                && !check.isLatestFlawed()
                 && Math.abs(time.millis() - lastDeletedMillis) >= node.setup().deletionMillis();
         return expired()
                 .filter(oldest -> mayDelete && source.sharesBaseWithAll())
@@ -354,33 +521,12 @@ final class Archiver {
     }
 
     private void delete(String oldest) {
-        Set<StepName> held = held();
-        BucketShelf shelf = leader.shelf();
-        leader.onBucket(
-                () -> {
-                    ArchivedLog all = ArchivedLog.list(shelf);
-                    Set<StepName> left = new TreeSet<>();
-                    // An earlier leader with a later clock may have deleted that manifest too.
-                    if (all.manifests().stream().anyMatch(item -> item.name().equals(oldest))) {
-                        List<ArchivedLog.Item> obsolete = all.obsoleteAfter(ArchiveManifest.get(shelf, oldest));
-                        obsolete.stream()
-                                .map(item -> item.at().step())
-                                .filter(held::contains)
-                                .forEach(left::add);
-                        shelf.delete(obsolete.stream()
-                                .filter(item -> !held.contains(item.at().step()))
-                                .map(ArchivedLog.Item::name)
-                                .toList());
-                    }
-                    return left;
-                },
-                left -> {
-                    lastDeletedBy = oldest;
-                    spared = left;
-                    lastDeletedMillis = time.millis();
-                    succeed();
-                },
-                this::fail);
+        lastDeletedMillis = time.millis();
+        deletion.begin(oldest, held(), left -> {
+            lastDeletedBy = oldest;
+            spared = left;
+        });
+        succeed();
     }
 
     // ---- the end of a step

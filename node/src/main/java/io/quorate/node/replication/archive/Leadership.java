@@ -3,6 +3,7 @@ package io.quorate.node.replication.archive;
 
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.LogStore;
+import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.base.Location;
@@ -65,6 +66,14 @@ final class Leadership {
 
     Location nextLocation(long firstIndex, long lastIndex) {
         return new Location(shelf.folder(), nextStep(), firstIndex, lastIndex);
+    }
+
+    /** A pack of the tail ends with the applied entries, or with the segment of its first one. */
+    long lastIndexOfPackFrom(long firstIndex) {
+        return replica.store().segments().stream()
+                .filter(segment -> segment.isSealed() && segment.lastIndex() >= firstIndex)
+                .mapToLong(SegmentInfo::lastIndex)
+                .reduce(replica.appliedIndex(), Math::min);
     }
 
     /** Runs on the read thread, which also deletes segments. */

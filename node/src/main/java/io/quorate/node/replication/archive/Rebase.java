@@ -12,11 +12,13 @@ import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.log.Payload;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -31,7 +33,14 @@ final class Rebase {
     /** By name: the packs that were copied since the last manifest. */
     private final Map<String, Location> copies = new LinkedHashMap<>();
 
-    Rebase(Leadership leader, Replica replica) {
+    /** The packs that are only in the bucket and could not be copied, each with the time of that attempt in nanoseconds. */
+    private final Map<Pack, Long> lost = new LinkedHashMap<>();
+
+    private final long retryNanos;
+
+    /** @param retryMillis a lost pack is left alone for this long */
+    Rebase(Leadership leader, Replica replica, long retryMillis) {
+        this.retryNanos = TimeUnit.MILLISECONDS.toNanos(retryMillis);
         this.leader = leader;
         this.replica = replica;
     }
@@ -39,6 +48,14 @@ final class Rebase {
     /** A copy that the manifest does not name is obsolete from now on. */
     void onManifest() {
         copies.clear();
+    }
+
+    Set<Pack> lost() {
+        return lost.keySet();
+    }
+
+    private long nowNanos() {
+        return replica.context().loop().clock().nanoTime();
     }
 
     /** Whether the replica's base has come further than the archived one, or its log does not reach back to that. */
@@ -76,31 +93,38 @@ final class Rebase {
                 .packs()
                 .forEach(pack -> known.put(pack.name(), pack.location().orElseThrow()));
         Manifest held = replica.base().manifest().trimmedTo(lowWatermark());
-        List<Pack> packs = new ArrayList<>();
-        for (Pack pack : held.packs()) {
-            if (!known.containsKey(pack.name())) {
-                copy(pack, () -> then.accept(Optional.empty()), onFailed);
-                return;
-            }
-            packs.add(pack.at(Optional.of(known.get(pack.name()))));
+        List<Pack> uncopied = held.packs().stream()
+                .filter(pack -> !known.containsKey(pack.name()))
+                .toList();
+        if (!uncopied.isEmpty()) {
+            // A lost pack waits for the others, so that the status names the whole loss.
+            uncopied.stream()
+                    .filter(pack -> !lost.containsKey(pack))
+                    .findFirst()
+                    .or(() -> uncopied.stream()
+                            .min(Comparator.comparingLong(pack -> lost.getOrDefault(pack, 0L)))
+                            .filter(pack -> nowNanos() - lost.getOrDefault(pack, 0L) >= retryNanos))
+                    .ifPresentOrElse(
+                            pack -> copy(pack, () -> then.accept(Optional.empty()), onFailed),
+                            () -> onFailed.accept(leader.ended()));
+            return;
         }
+        lost.clear();
+        List<Pack> packs = held.packs().stream()
+                .map(pack -> pack.at(Optional.ofNullable(known.get(pack.name()))))
+                .toList();
         finish(archived.withBase(held.withPacks(packs, held.floor()).withoutSnapshot()), then, onFailed);
     }
 
     private void copy(Pack pack, Runnable then, Consumer<StorageException> onFailed) {
         Shelf local = replica.base().base().orElseThrow().shelf();
-        BucketShelf shelf = leader.shelf();
+
         Location to = leader.nextLocation(0, 0);
         leader.onBucket(
-                () -> {
-                    pack.location()
-                            .ifPresentOrElse(
-                                    from -> shelf.bucket().copy(shelf.keyOfPack(from), shelf.keyOfPack(to)),
-                                    () -> upload(local, pack, to));
-                    return to;
-                },
+                () -> pack.isLocal() ? Optional.of(upload(leader, local, pack, to)) : copyInBucket(pack, to),
                 copied -> {
-                    copies.put(pack.name(), copied);
+                    lost.remove(pack);
+                    copied.ifPresentOrElse(at -> copies.put(pack.name(), at), () -> lost.put(pack, nowNanos()));
                     then.run();
                 },
                 fault -> {
@@ -112,7 +136,25 @@ final class Rebase {
                 });
     }
 
-    private void upload(Shelf local, Pack pack, Location to) {
+    /** Returns empty if the pack is lost. The bucket would copy damage too, so the original is read first. */
+    private Optional<Location> copyInBucket(Pack pack, Location to) {
+        BucketShelf shelf = leader.shelf();
+        ArchivedObject original = ArchivedObject.of(pack);
+        if (new ObjectReading(shelf, List.of(original)).finish().isEmpty()) {
+            shelf.bucket().copy(shelf.keyOfPack(original.at()), shelf.keyOfPack(to));
+            return Optional.of(to);
+        }
+        ArchivedLog others = ArchivedLog.list(
+                        new BucketShelf(shelf.bucket(), original.at().folder(), shelf.group()))
+                .inHistoryOf(original.at().step().generation())
+                .without(Set.of(original.name()));
+        return new Reconstruction(others, replica.name()).writePack(pack, shelf, to)
+                ? Optional.of(to)
+                : Optional.empty();
+    }
+
+    /** Verifies each piece of a local pack on its way. Blocks. */
+    static Location upload(Leadership leader, Shelf local, Pack pack, Location to) {
         try (Shelf.Upload upload = leader.shelf().put(to.name(Pack.SUFFIX))) {
             for (long position = 0; position < pack.bytes(); ) {
                 Payload piece = FileCopy.readPiece(local, pack.file(), position, leader.pieceBytes());
@@ -121,6 +163,7 @@ final class Rebase {
             }
             upload.commit();
         }
+        return to;
     }
 
     /** Adds the snapshot from which a new replica would begin. An older one than the archive's may have lost its tail. */

@@ -6,6 +6,7 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** Walks over the entries of a verbatim pack in the archive. One thread. */
 public final class EntryCursor implements AutoCloseable {
@@ -16,6 +17,7 @@ public final class EntryCursor implements AutoCloseable {
     private final long contentBytes;
     private long position = Blocks.HEAD_BYTES;
     private long index;
+    private boolean wasAborted;
 
     /** @param at of a pack that was made from the log */
     public EntryCursor(Location at, Path path, Shelf.Download download) {
@@ -26,9 +28,34 @@ public final class EntryCursor implements AutoCloseable {
 
     /** Call it once for each index of the pack. The payload shares its bytes with the next few MiB. */
     public LogEntry next() {
-        PackReader.Header header = PackReader.Header.read(file, position, aheadTo());
-        Payload payload = file.content(position + Pack.BATCH_HEADER_BYTES, header.size(), aheadTo());
+        return next(aheadTo());
+    }
+
+    /** Reads only the blocks of the next entry. If one is damaged, the cursor stays before that entry. */
+    public Optional<LogEntry> nextIfIntact() {
+        try {
+            return Optional.of(next(0));
+        } catch (DamagedBaseException damage) {
+            return Optional.empty();
+        }
+    }
+
+    /** Passes the next entry, of which this is a copy. */
+    public void skip(LogEntry copy) {
+        position += Pack.BATCH_HEADER_BYTES + copy.payload().size();
+        index++;
+    }
+
+    /** Whether a full pack marks the entry that was read last as aborted. */
+    public boolean wasAborted() {
+        return wasAborted;
+    }
+
+    private LogEntry next(long aheadTo) {
+        PackReader.Header header = PackReader.Header.read(file, position, aheadTo);
+        Payload payload = file.content(position + Pack.BATCH_HEADER_BYTES, header.size(), aheadTo);
         position = header.end();
+        wasAborted = header.isAborted();
         return new LogEntry(
                 new EntryId(header.generation(), index++),
                 header.isBatch() ? EntryType.RECORDS : EntryType.ofCode(header.records()),

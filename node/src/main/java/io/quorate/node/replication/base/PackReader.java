@@ -52,8 +52,12 @@ final class PackReader implements AutoCloseable {
     private final BlockReader file;
 
     PackReader(Shelf shelf, Pack pack) {
+        this(pack, new BlockReader(shelf, pack));
+    }
+
+    PackReader(Pack pack, BlockReader file) {
         this.pack = pack;
-        this.file = new BlockReader(shelf, pack);
+        this.file = file;
     }
 
     /** See {@link Base#read}. */

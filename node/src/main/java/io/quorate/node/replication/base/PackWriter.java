@@ -59,6 +59,11 @@ public final class PackWriter implements AutoCloseable {
         this(shelf, at.step(), 0, at.name(Pack.SUFFIX), hasRecordTimes);
     }
 
+    /** Writes a verbatim pack of the archive again, perhaps at another place. */
+    public PackWriter(Shelf shelf, Pack lost, Location at) {
+        this(shelf, lost.step(), lost.part(), at.name(Pack.SUFFIX), lost.hasRecordTimes());
+    }
+
     private PackWriter(Shelf shelf, StepName step, int part, String nameOnShelf, boolean hasRecordTimes) {
         this.shelf = shelf;
         this.step = step;
@@ -119,6 +124,20 @@ public final class PackWriter implements AutoCloseable {
     /** Makes a verbatim pack durable. Its bytes are the log's, so it is not read again. It may have no offsets. */
     public Pack finishVerbatim() {
         return writeIndexes();
+    }
+
+    /** Makes a verbatim pack durable only if this row describes it, and returns whether it does. */
+    public boolean finishIfLike(Pack row) {
+        boolean isLike = row.batchBytes() == batchBytes()
+                && row.marks() == marks.size()
+                && row.records() == records
+                && row.nextOffset() == nextOffset
+                && row.minAppendMillis() == minAppendMillis
+                && row.maxAppendMillis() == maxAppendMillis;
+        if (isLike) {
+            writeIndexes();
+        }
+        return isLike;
     }
 
     private void write(StoredBatch batch, int recordsField, long maxMillis) {

@@ -6,9 +6,13 @@ import io.quorate.node.api.StoredBatch;
 import io.quorate.raft.log.EntryId;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -40,6 +44,7 @@ public final class Salvage {
     private final Shelf shelf;
     private final StepName name;
     private final Marker marker;
+    private Function<Pack, Shelf.Download> source;
     private int parts;
     private long firstLostOffset = Pack.NO_OFFSET;
     private long nextLostOffset;
@@ -48,6 +53,7 @@ public final class Salvage {
         this.shelf = shelf;
         this.name = name;
         this.marker = marker;
+        this.source = shelf::open;
     }
 
     /** A name that is higher than all on the shelf, and has at least this generation. */
@@ -83,6 +89,33 @@ public final class Salvage {
                         .isPresent()
                 ? whole.withoutSnapshot()
                 : whole;
+    }
+
+    /**
+     * Puts local packs in the place of those that the bucket has lost.
+     *
+     * @param remains opens a pack of the bucket. Only the faults of the object itself may count as damage
+     */
+    public Manifest withoutRemote(List<Pack> lost, Manifest manifest, Function<Pack, Shelf.Download> remains) {
+        source = pack -> pack.isLocal() ? shelf.open(pack) : remains.apply(pack);
+        Set<Pack> replaced = new LinkedHashSet<>(lost);
+        List<Pack> packs = new ArrayList<>();
+        for (int at = manifest.packs().size() - 1; at >= 0; at--) {
+            Pack pack = manifest.packs().get(at);
+            if (replaced.contains(pack)) {
+                // Generations must not fall, so a marker takes that of the next batch.
+                long generation = packs.isEmpty()
+                        ? manifest.floorEntry().term()
+                        : PackReader.read(shelf, packs.get(packs.size() - 1), 0, 0)
+                                .get(0)
+                                .generation();
+                copy(pack, 0, manifest.floor(), generation).ifPresent(packs::add);
+            } else {
+                packs.add(pack);
+            }
+        }
+        Collections.reverse(packs);
+        return manifest.withPacks(packs, manifest.floor());
     }
 
     /**
@@ -169,9 +202,12 @@ public final class Salvage {
 
     /** Reads what is intact of a pack. After a damaged header it goes on at the next mark. */
     public static void walk(Shelf shelf, Pack pack, Visitor visitor) {
+        walk(() -> new PackReader(shelf, pack), pack, visitor);
+    }
+
+    private static void walk(Supplier<PackReader> open, Pack pack, Visitor visitor) {
         long offset = pack.baseOffset();
-        try (PackReader reader =
-                unlessDamaged(() -> new PackReader(shelf, pack)).orElse(null)) {
+        try (PackReader reader = unlessDamaged(open).orElse(null)) {
             boolean isLost = false;
             for (long position = Blocks.HEAD_BYTES; reader != null && position < pack.batchBytes(); ) {
                 long at = position;
@@ -219,7 +255,11 @@ public final class Salvage {
 
     private Optional<Pack> copy(Pack pack, long fromOffset, long toOffset, long generation) {
         try (Copy copy = new Copy(fromOffset, toOffset, generation, pack.maxAppendMillis(), pack.isVerbatim())) {
-            walk(shelf, pack, copy);
+            walk(
+                    () -> new PackReader(
+                            pack, new BlockReader(pack.name(), shelf.pathOf(pack.name()), source.apply(pack))),
+                    pack,
+                    copy);
             return copy.finish();
         }
     }

@@ -2,6 +2,7 @@
 package io.quorate.node.replication.bucket;
 
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The archive of a node.
@@ -11,9 +12,10 @@ import java.util.concurrent.Executor;
  * @param intervalMillis the time between two receipts
  * @param keepMillis how far back a restore can go
  */
-public record ArchiveSetup(Bucket bucket, Executor uploads, Executor reads, long intervalMillis, long keepMillis) {
+public record ArchiveSetup(
+        Bucket bucket, Executor uploads, Executor reads, long intervalMillis, long keepMillis, Checks checks) {
 
-    public static final int UPLOAD_THREADS = 8;
+    public static final int UPLOAD_THREADS = 16;
     public static final int READ_THREADS = 8;
 
     /** Objects are deleted about this often within the time for which they are kept. */
@@ -22,16 +24,33 @@ public record ArchiveSetup(Bucket bucket, Executor uploads, Executor reads, long
     /** A restore without a time tries this many receipts, because the last ones may have only a part of a transaction. */
     public static final int LAST_RECEIPTS = 3;
 
-    public long deletionMillis() {
-        return keepMillis / DELETIONS;
+    /**
+     * How leaders check the bucket.
+     *
+     * @param passMillis each object is read once in this time
+     * @param bytesPerSecond the limit of these reads on one node; 0 for none of them
+     */
+    public record Checks(long passMillis, long bytesPerSecond) {
+        public static final Checks DEFAULT = new Checks(TimeUnit.DAYS.toMillis(7), 8 << 20);
+
+        /** A folder is listed this often in a pass. */
+        public static final int SLOTS = 32;
+
+        public long slotMillis() {
+            return Math.max(1, passMillis / SLOTS);
+        }
+
+        /** Whether the slot of the object with this random number lies after the first of these slots, and not after the second. */
+        public static boolean isDue(long random, long doneSlot, long slot) {
+            return Math.floorMod(slot - random, SLOTS) < slot - doneSlot;
+        }
     }
 
-    /**
-     * Nothing from before this time need be restored. A restore begins at the receipt before its time, hence the margin.
-     *
-     * @param earliestMillis a lower bound of the present time; 0 if none is known
-     */
-    public long expiredBefore(long earliestMillis) {
-        return earliestMillis - keepMillis - 2 * intervalMillis;
+    public ArchiveSetup(Bucket bucket, Executor uploads, Executor reads, long intervalMillis, long keepMillis) {
+        this(bucket, uploads, reads, intervalMillis, keepMillis, Checks.DEFAULT);
+    }
+
+    public long deletionMillis() {
+        return keepMillis / DELETIONS;
     }
 }

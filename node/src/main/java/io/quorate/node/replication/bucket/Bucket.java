@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * The objects under {@code archive.url}. A key is a path with slashes, relative to that. An object appears whole or not at
- * all, and never changes. Any thread.
+ * all, and is written again only to mend it. Any thread.
  *
  * <p>Each call ends within a deadline, and reports every failure as a {@link BucketException}. A call that has failed may
  * still take effect, at any later time. Reads and lists show each call that has returned.

@@ -82,11 +82,36 @@ public record BucketShelf(Bucket bucket, long folder, String group) implements S
         return new Reading(key, bytes, (position, length) -> bucket.get(key, position, length));
     }
 
-    /** Throws unless the bucket has the pack up to its last byte. */
-    public void require(Pack pack) {
-        String key = keyOfPack(pack.location().orElseThrow());
-        if (bucket.get(key, pack.bytes() - 1, 1).length == 0) {
-            throw new BucketException(ArchiveTrouble.Kind.DAMAGED, key, "the object ends too early", null);
+    /** Opens a pack for many small reads by rising positions. A missing object counts as damaged at each of them. */
+    public Download openDamaged(Location ofPack, long bytes) {
+        String key = keyOfPack(ofPack);
+        return new Reading(key, bytes, new Ranges() {
+            private byte[] window = {};
+            private long from;
+            private long to;
+
+            @Override
+            public byte[] get(long position, int length) {
+                if (position < from || position + length > to) {
+                    int wanted = Math.max(length, PackCache.RANGE_BYTES);
+                    window = getIfThere(key, position, wanted);
+                    from = position;
+                    to = window.length < wanted ? Long.MAX_VALUE : position + wanted;
+                }
+                int start = (int) Math.min(window.length, position - from);
+                return Arrays.copyOfRange(window, start, Math.min(window.length, start + length));
+            }
+        });
+    }
+
+    private byte[] getIfThere(String key, long position, int length) {
+        try {
+            return bucket.get(key, position, length);
+        } catch (BucketException fault) {
+            if (BucketException.kindOf(fault) != ArchiveTrouble.Kind.MISSING) {
+                throw fault;
+            }
+            return new byte[0];
         }
     }
 

@@ -6,8 +6,11 @@ import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.seam.Clock;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +33,7 @@ public final class PackCache {
     static final int PAGE_BYTES = 128 << 10;
     private static final int RANGES = 24;
     private static final int PAGES = 64;
+    private static final int SUSPECTS = 256;
     private static final long UNUSED_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** An object that has failed is left alone for this long, because some clients retry without a pause. */
@@ -55,6 +59,7 @@ public final class PackCache {
     private final Map<Span, Part> ranges = new LinkedHashMap<>(RANGES, 1, true);
     private final Map<Span, Part> pages = new LinkedHashMap<>(PAGES, 1, true);
     private final Map<String, Failure> failedObjects = new LinkedHashMap<>();
+    private final Set<String> suspects = new TreeSet<>();
     private long failures;
     private Optional<StorageException> lastFault = Optional.empty();
     private String lastFailedKey = "";
@@ -118,6 +123,21 @@ public final class PackCache {
                         BucketException.kindOf(fault),
                         "a read of old records: " + fault.getMessage(),
                         nowMillis - millisSince(firstFaultNanos)));
+    }
+
+    /** Notes an object for the checks of the bucket, if its fault is one of the object itself. */
+    public synchronized void suspect(String key, ArchiveTrouble.Kind kind) {
+        if ((kind == ArchiveTrouble.Kind.MISSING || kind == ArchiveTrouble.Kind.DAMAGED)
+                && suspects.size() < SUSPECTS) {
+            suspects.add(key);
+        }
+    }
+
+    /** The keys that were noted since the last call. */
+    public synchronized List<String> takeSuspects() {
+        List<String> keys = List.copyOf(suspects);
+        suspects.clear();
+        return keys;
     }
 
     private Optional<StorageException> recentFault() {
@@ -242,6 +262,7 @@ public final class PackCache {
         pages.keySet().removeIf(span -> span.key().equals(key));
         failedObjects.put(key, new Failure(fault, clock.nanoTime()));
         failures++;
+        suspect(key, BucketException.kindOf(fault));
         firstFaultNanos = recentFault().isPresent() ? firstFaultNanos : clock.nanoTime();
         lastFault = Optional.of(fault);
         lastFailedKey = key;

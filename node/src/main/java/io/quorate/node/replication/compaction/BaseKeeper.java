@@ -352,6 +352,11 @@ public final class BaseKeeper {
         }
     }
 
+    /** Whether this replica leads, and the bucket has lost records that the disks lack. */
+    public boolean hasLostPacks() {
+        return !loss.lostInBucket().isEmpty();
+    }
+
     /** Gives up the part of the base that no member has intact. */
     public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
         loss.accept(gone, answer);

@@ -6,17 +6,22 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.replication.archive.Archive;
+import io.quorate.node.replication.archive.ArchivedObject;
+import io.quorate.node.replication.archive.ObjectReading;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.Salvage;
 import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.CodecUnavailableException;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -28,7 +33,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Carries out an operator's request to give up a part of the base. Only a leader does that, and only when each member
  * has said that it cannot help. The members then copy the leader's new base. Records that the archive has
- * are never given up: the leader names its packs unasked. Event loop only.
+ * are never given up: the leader names its packs unasked. A pack that only the bucket had is given up in the same way.
+ * Event loop only.
  */
 final class BaseLoss {
     private static final Logger LOG = LoggerFactory.getLogger(BaseLoss.class);
@@ -52,6 +58,11 @@ final class BaseLoss {
 
     private Set<NodeId> lackedBy = Set.of();
 
+    private boolean isVerifying;
+
+    /** The packs of the archive that were read for the present repair. */
+    private List<Pack> verified = List.of();
+
     BaseLoss(Replica replica, Compactor node, LocalBase local, Members members) {
         this.replica = replica;
         this.node = node;
@@ -69,6 +80,12 @@ final class BaseLoss {
         refuseWaiting("another request has taken its place");
         waiting = new Request(gone, answer);
         housekeep();
+    }
+
+    List<Pack> lostInBucket() {
+        return node.archive
+                .map(archive -> archive.lostPacks(replica.name().groupId()))
+                .orElse(List.of());
     }
 
     void refuseWaiting(String why) {
@@ -96,7 +113,14 @@ final class BaseLoss {
     private Optional<String> objection(Set<Integer> gone) {
         HeldBase held = replica.base();
         if (held.isWhole()) {
-            return Optional.of("the base has been repaired: nothing is lost");
+            return lostInBucket().isEmpty() || !local.isInUse()
+                    ? Optional.of("the base has been repaired: nothing is lost")
+                    : members.others().stream()
+                            .filter(member ->
+                                    !gone.contains(MemberId.node(member).value()) && !members.hasSameBase(member))
+                            .findFirst()
+                            .map(member -> "node " + MemberId.node(member).value()
+                                    + " has not answered or has other packs, and may have the records");
         }
         if (!local.isInUse() || !replica.isReadyLeader()) {
             return Optional.of("only the leader gives up a part of the base, and this replica does not lead");
@@ -119,29 +143,77 @@ final class BaseLoss {
         if (node.archive.isPresent() && archived.isEmpty()) {
             return Optional.of("the archive has not answered, and may have the records" + WITHOUT_ARCHIVE);
         }
-        return archived.flatMap(this::mendedBy)
-                .map(mended -> "the archive has the records, and the repair goes on from there");
+        return mendedByArchive().map(mended -> "the archive has the records, and the repair goes on from there");
     }
 
     /** Only on a leader whose files are free, when no member can mend its base. */
     void takeFromArchive() {
-        node.archivedBase(replica.name().groupId()).flatMap(this::mendedBy).ifPresent(mended -> {
-            long term = replica.core().term();
-            long random = node.prng.nextLong();
-            Consumer<StorageException> onFault = fault -> {
-                LOG.warn("{} on {}: {}", replica.name(), replica.context().self(), fault.getMessage());
-                local.release();
-            };
-            LOG.warn(
-                    "{} on {}: no member has an intact base, so it is taken from the archive",
-                    replica.name(),
-                    replica.context().self());
-            local.claim();
-            local.offload(
-                    () -> Salvage.nextName(local.shelf(), term, random),
-                    name -> local.install(mended.successor(name, mended.lastEntry()), local::release, onFault),
-                    onFault);
+        mendedByArchive().filter(mended -> !isVerifying).ifPresent(mended -> {
+            List<Pack> packs = standIns(mended);
+            if (packs.equals(verified)) {
+                take(mended);
+                return;
+            }
+            // A damaged file still has most of its records, so it goes only for a copy that is intact.
+            List<ArchivedObject> copies = packs.stream().map(ArchivedObject::of).toList();
+            Archive archive = node.archive.orElseThrow();
+            BucketShelf folder = folder();
+            isVerifying = true;
+            replica.context()
+                    .loop()
+                    .offload(
+                            archive.setup().uploads(),
+                            () -> Archive.contained(folder, new ObjectReading(folder, copies)::finish),
+                            faults -> {
+                                isVerifying = false;
+                                faults.keySet().forEach(object -> archive.suspect(folder.keyOf(object.name())));
+                                verified = faults.isEmpty() ? packs : List.of();
+                            },
+                            fault -> isVerifying = false);
         });
+    }
+
+    private BucketShelf folder() {
+        Archive archive = node.archive.orElseThrow();
+        return new BucketShelf(
+                archive.setup().bucket(), archive.folder(), replica.name().groupId());
+    }
+
+    /** The packs in the bucket for which this base would give up local ones. */
+    private List<Pack> standIns(Manifest mended) {
+        Manifest own = replica.base().manifest();
+        Set<Pack> held = new LinkedHashSet<>(own.packs());
+        return mended.packsAfter(replica.lowWatermark()).stream()
+                .filter(pack -> !pack.isLocal()
+                        && !held.contains(pack)
+                        && !replica.base().isLost())
+                .toList();
+    }
+
+    private Optional<Manifest> mendedByArchive() {
+        long groupId = replica.name().groupId();
+        return node.archivedBase(groupId)
+                .flatMap(this::mendedBy)
+                .filter(mended -> !node.archive.orElseThrow().isAnyFlawed(groupId, standIns(mended)));
+    }
+
+    private void take(Manifest mended) {
+        verified = List.of();
+        long term = replica.core().term();
+        long random = node.prng.nextLong();
+        Consumer<StorageException> onFault = fault -> {
+            LOG.warn("{} on {}: {}", replica.name(), replica.context().self(), fault.getMessage());
+            local.release();
+        };
+        LOG.warn(
+                "{} on {}: no member has an intact base, so it is taken from the archive",
+                replica.name(),
+                replica.context().self());
+        local.claim();
+        local.offload(
+                () -> Salvage.nextName(local.shelf(), term, random),
+                name -> local.install(mended.successor(name, mended.lastEntry()), local::release, onFault),
+                onFault);
     }
 
     /** A whole base in which the archive's packs stand in for the damaged ones, or for all. It has no snapshot that is damaged. */
@@ -161,6 +233,8 @@ final class BaseLoss {
     private void giveUp(Consumer<Result<LostRecords>> answer) {
         HeldBase held = replica.base();
         List<String> files = List.of(lackingFile);
+        List<Pack> remote = held.isWhole() ? lostInBucket() : List.of();
+        Optional<BucketShelf> folder = node.archive.map(any -> folder());
         EntryId applied = replica.appliedId();
         boolean hasArchive = node.archive.isPresent();
         long groupId = replica.name().groupId();
@@ -171,42 +245,55 @@ final class BaseLoss {
             answer.accept(refusal(fault.getMessage()));
         };
         local.claim();
-        local.offload(
-                () -> {
-                    if (held.isLost() && hasArchive && node.files.hadRemotePacks(groupId)) {
-                        throw new StorageException(
-                                local.shelf().pathOf(""),
-                                "the lost manifest named packs in the archive; restore the topic from there"
-                                        + WITHOUT_ARCHIVE,
-                                null);
-                    }
-                    StepName name = Salvage.nextName(local.shelf(), applied.term(), random);
-                    Salvage salvage = new Salvage(local.shelf(), name, LossMarker::at);
-                    try {
-                        Manifest whole = held.isLost()
-                                ? salvage.rebuild(held.floor(), beforeLog)
-                                : salvage.without(files, held.manifest());
-                        return new Salvaged(
-                                whole.successor(name, applied),
-                                new LostRecords(salvage.firstLostOffset(), salvage.nextLostOffset()));
-                    } catch (CodecUnavailableException e) {
-                        throw new StorageException(local.shelf().pathOf(files.get(0)), "cannot be rewritten", e);
-                    }
-                },
-                salvaged -> local.install(
-                        salvaged.manifest(),
+        replica.context()
+                .loop()
+                .offload(
+                        remote.isEmpty()
+                                ? replica.context().backgroundExecutor()
+                                : node.archive.orElseThrow().setup().uploads(),
                         () -> {
-                            local.release();
-                            LOG.warn(
-                                    "{} on {}: the damaged records from offset {} to before {} are given up",
-                                    replica.name(),
-                                    replica.context().self(),
-                                    salvaged.lost().firstOffset(),
-                                    salvaged.lost().nextOffset());
-                            answer.accept(new Result.Ok<>(salvaged.lost()));
+                            if (held.isLost() && hasArchive && node.files.hadRemotePacks(groupId)) {
+                                throw new StorageException(
+                                        local.shelf().pathOf(""),
+                                        "the lost manifest named packs in the archive; restore the topic from there"
+                                                + WITHOUT_ARCHIVE,
+                                        null);
+                            }
+                            StepName name = Salvage.nextName(local.shelf(), applied.term(), random);
+                            Salvage salvage = new Salvage(local.shelf(), name, LossMarker::at);
+                            try {
+                                Manifest whole = held.isLost()
+                                        ? salvage.rebuild(held.floor(), beforeLog)
+                                        : remote.isEmpty()
+                                                ? salvage.without(files, held.manifest())
+                                                : salvage.withoutRemote(
+                                                        remote, held.manifest(), pack -> folder.orElseThrow()
+                                                                .openDamaged(
+                                                                        pack.location()
+                                                                                .orElseThrow(),
+                                                                        pack.bytes()));
+                                return new Salvaged(
+                                        whole.successor(name, applied),
+                                        new LostRecords(salvage.firstLostOffset(), salvage.nextLostOffset()));
+                            } catch (CodecUnavailableException e) {
+                                throw new StorageException(
+                                        local.shelf().pathOf(files.get(0)), "cannot be rewritten", e);
+                            }
                         },
-                        onFault),
-                onFault);
+                        salvaged -> local.install(
+                                salvaged.manifest(),
+                                () -> {
+                                    local.release();
+                                    LOG.warn(
+                                            "{} on {}: the damaged records from offset {} to before {} are given up",
+                                            replica.name(),
+                                            replica.context().self(),
+                                            salvaged.lost().firstOffset(),
+                                            salvaged.lost().nextOffset());
+                                    answer.accept(new Result.Ok<>(salvaged.lost()));
+                                },
+                                onFault),
+                        onFault);
     }
 
     private Result<LostRecords> refusal(String why) {

@@ -19,6 +19,9 @@ public final class Compactor {
     /** Each holds one open file and one piece. */
     private static final int COPIES_AT_ONCE = 4;
 
+    /** All records that leave the disks are read back first, and one stream from a bucket is slow. */
+    private static final int PROBES_AT_ONCE = 3;
+
     /** A pack of a full segment has its indexes on top. */
     private static final int INDEX_SHARE = 8;
 
@@ -31,7 +34,7 @@ public final class Compactor {
     final PackLimits limits;
     final Prng prng;
 
-    /** One at a time in each lane, so that the memory of steps does not grow with the number of partitions. */
+    /** Few at a time in each lane, so that the memory of steps does not grow with the number of partitions. */
     private final Map<Tiers.Lane, Turns> steps = new EnumMap<>(Tiers.Lane.class);
 
     final Turns copies = new Turns(COPIES_AT_ONCE);
@@ -44,7 +47,7 @@ public final class Compactor {
         this.files = files;
         this.prng = prng;
         for (Tiers.Lane lane : Tiers.Lane.values()) {
-            steps.put(lane, new Turns(1));
+            steps.put(lane, new Turns(lane == Tiers.Lane.PROBE ? PROBES_AT_ONCE : 1));
         }
         PackLimits most = PackLimits.DEFAULT;
         int packBytes = (int) Math.min(most.packBytes(), segmentBytes);

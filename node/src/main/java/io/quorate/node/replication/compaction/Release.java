@@ -1,40 +1,55 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.compaction;
 
+import io.quorate.node.replication.archive.ArchivedObject;
+import io.quorate.node.replication.archive.ObjectReading;
+import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.bucket.PackCache;
 import io.quorate.node.replication.sweep.Step;
 import java.util.List;
 
 /**
- * Takes a step that gives up local records, once the bucket has shown that it still has their packs. Days may have passed since
- * the upload, and a lifecycle rule or an operator may have removed them.
+ * Takes a step that gives up local records, once each byte of their packs was read back from the bucket. Days may have passed
+ * since the upload. A fault fails the step, and has the object checked and mended.
  */
 final class Release implements Step {
     private final BucketShelf folder;
-    private final List<Pack> packs;
+    private final PackCache cache;
+    private final ObjectReading reading;
     private final Step step;
-    private int found;
 
-    Release(BucketShelf folder, List<Pack> packs, Step step) {
+    Release(BucketShelf folder, PackCache cache, List<Pack> packs, Step step) {
         this.folder = folder;
-        this.packs = packs;
+        this.cache = cache;
+        this.reading =
+                new ObjectReading(folder, packs.stream().map(ArchivedObject::of).toList());
         this.step = step;
     }
 
     @Override
     public long work() {
-        if (found == packs.size()) {
-            return step.work();
+        try {
+            if (reading.isDone()) {
+                return step.work();
+            }
+            long bytes = reading.readOn();
+            reading.faults().forEach((object, kind) -> {
+                throw new BucketException(kind, folder.keyOf(object.name()), "is missing or damaged", null);
+            });
+            return bytes;
+        } catch (BucketException | DamagedBaseException fault) {
+            cache.suspect(folder.keyOf(String.valueOf(fault.file().getFileName())), BucketException.kindOf(fault));
+            throw fault;
         }
-        folder.require(packs.get(found++));
-        return 0;
     }
 
     @Override
     public boolean isDone() {
-        return found == packs.size() && step.isDone();
+        return reading.isDone() && step.isDone();
     }
 
     @Override

@@ -413,7 +413,7 @@ final class Steps {
     }
 
     private void end(Outcome outcome) {
-        // A probe costs little, and full disks wait for it when the bucket is back.
+        // Full disks wait for a probe when the bucket is back.
         pauseRounds = entered == Lane.PROBE ? 1 : pauseRounds;
         run = null;
         leave();

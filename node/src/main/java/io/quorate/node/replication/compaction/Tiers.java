@@ -11,6 +11,7 @@ import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.bucket.PackCache;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.partition.Retention;
 import io.quorate.node.replication.replica.Replica;
@@ -39,7 +40,7 @@ final class Tiers {
     /** Where a step waits. Each kind has its own turns, so that the bucket holds up no step that can do without it. */
     enum Lane {
         DISK,
-        /** It reads a little of some objects. */
+        /** It verifies packs in the bucket, and holds little memory. */
         PROBE,
         /** It reads whole packs from the bucket. */
         BUCKET
@@ -47,6 +48,9 @@ final class Tiers {
 
     /** @param taken the packs that it takes from the used manifest */
     record Move(Lane lane, List<Pack> taken, BiFunction<Shelf, StepName, Step> step) {}
+
+    /** A move reads about this many full packs, so that a long backlog leaves the disks bit by bit. */
+    private static final int PACKS_PER_MOVE = 8;
 
     private final Replica replica;
     private final Compactor node;
@@ -85,6 +89,11 @@ final class Tiers {
                 ? archived().flatMap(archived -> (rises ? raise(archived, until, leastFloor) : Optional.<Move>empty())
                         .or(() -> relocate(archived, held.stream().filter(moves).toList())))
                 : Optional.empty();
+        if (move.filter(found -> node.archive.get().isAnyFlawed(replica.name().groupId(), found.taken()))
+                .isPresent()) {
+            trouble = Obstacle.FAILING;
+            move = Optional.empty();
+        }
         return tiering.isPresent() || !needsArchive ? move : move.or(() -> download(held));
     }
 
@@ -123,6 +132,10 @@ final class Tiers {
 
     private Optional<Move> raise(Manifest archived, long until, long leastFloor) {
         trouble = archived.isFull() ? Obstacle.TOO_MANY_PACKS : trouble;
+        if (Archive.isCompactedFurther(replica.base().manifest(), archived)) {
+            // Its packs would bring erased values back. The archive takes the compacted ones first.
+            return Optional.empty();
+        }
         List<Pack> released = archived.packsAfter(replica.keepFromOffset()).stream()
                 .takeWhile(pack -> pack.nextOffset() <= until || pack.baseOffset() < leastFloor)
                 .filter(pack -> pack.location().orElseThrow().lastIndex() > 0)
@@ -130,10 +143,18 @@ final class Tiers {
         if (released.isEmpty()) {
             return Optional.empty();
         }
-        Pack last = released.get(released.size() - 1);
+        Pack last = released.get(firstOf(released).size() - 1);
         return Optional.of(release(
                 archived.packs().subList(0, archived.packs().indexOf(last) + 1),
                 (shelf, name) -> new ArchivedPrefix(shelf, folderOf(last), name, archived, last)));
+    }
+
+    private List<Pack> firstOf(List<Pack> packs) {
+        int count = 0;
+        for (long bytes = 0; count < packs.size() && bytes < PACKS_PER_MOVE * node.limits.packBytes(); count++) {
+            bytes += packs.get(count).bytes();
+        }
+        return packs.subList(0, count);
     }
 
     private BucketShelf folderOf(Pack pack) {
@@ -150,12 +171,14 @@ final class Tiers {
                 .filter(pack -> !held.contains(pack) && pack.nextOffset() > replica.lowWatermark())
                 .toList();
         BucketShelf folder = folderOf(taken.get(0));
+        PackCache cache = replica.context().archive().orElseThrow().cache();
         return new Move(
-                Lane.PROBE, unchecked, (shelf, name) -> new Release(folder, unchecked, step.apply(shelf, name)));
+                Lane.PROBE, unchecked, (shelf, name) -> new Release(folder, cache, unchecked, step.apply(shelf, name)));
     }
 
     private Optional<Move> relocate(Manifest archived, List<Pack> packs) {
-        List<Pack> copies = archived.named(packs.stream().map(Pack::name).toList());
+        List<Pack> copies =
+                firstOf(archived.named(packs.stream().map(Pack::name).toList()));
         return copies.isEmpty()
                 ? Optional.empty()
                 : Optional.of(release(copies, (shelf, name) -> Step.of(manifest -> manifest.withPlaces(copies))));

@@ -125,7 +125,7 @@ final class HostedPartition implements HostedReplica {
 
     @Override
     public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        if (replica().isRunning() && !replica().base().isWhole()) {
+        if (replica().isRunning() && (!replica().base().isWhole() || (keeper != null && keeper.hasLostPacks()))) {
             keeper().acceptLoss(gone, answer);
         } else {
             replica().acceptLoss(gone, answer);

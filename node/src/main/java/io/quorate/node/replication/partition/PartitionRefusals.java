@@ -254,7 +254,7 @@ public final class PartitionRefusals {
     /** The bucket's own words may name its account or address, so only the log and the status have them. */
     static Refusal archiveUnavailable(GroupName group, BucketException fault, boolean hasArchive) {
         ArchiveTrouble.Kind kind = BucketException.kindOf(fault);
-        String replace = "; an operator has to put it back, or trim the partition beyond it";
+        String replace = "; if the leader cannot mend it, `quorate cluster status` names the cure";
         String check = "; ask again, and look at quorate cluster status if it lasts";
         String why =
                 switch (kind) {

@@ -50,6 +50,11 @@ public final class PartitionReplay {
         return Optional.ofNullable(marker);
     }
 
+    /** The state for a snapshot. */
+    public Payload state() {
+        return machine.freeze().encode();
+    }
+
     public TransactionTable transactions() {
         return machine.transactions();
     }

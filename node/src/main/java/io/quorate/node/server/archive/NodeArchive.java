@@ -31,7 +31,8 @@ public final class NodeArchive implements AutoCloseable {
                 reporting(uploads, onUncaught),
                 reporting(reads, onUncaught),
                 config.interval().toMillis(),
-                config.keep().toMillis());
+                config.keep().toMillis(),
+                config.checks());
     }
 
     /** The threads start on demand, end when they are idle, and do not keep the process alive. */

@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.toSet;
 
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.ArchiveFault;
 import io.quorate.node.api.ArchiveStatus;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.ClusterView;
@@ -197,7 +198,9 @@ final class ViewMetrics {
     private static void addArchive(List<MetricSnapshot> all, ArchiveStatus archive) {
         Map<Labels, Double> troubles = new TreeMap<>();
         for (ArchiveTrouble.Kind kind : ArchiveTrouble.Kind.values()) {
-            boolean isOn = archive.trouble().filter(now -> now.kind() == kind).isPresent();
+            boolean isOn = archive.trouble().filter(now -> now.kind() == kind).isPresent()
+                    || (kind == ArchiveTrouble.Kind.DAMAGED
+                            && archive.faults().stream().anyMatch(fault -> fault.harm() != ArchiveFault.Harm.HISTORY));
             troubles.put(Labels.of("kind", kind.name()), isOn ? 1.0 : 0.0);
         }
         all.add(gauge(

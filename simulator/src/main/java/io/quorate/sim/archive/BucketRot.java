@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.archive;
+
+import static io.quorate.sim.invariant.Violation.require;
+
+import io.quorate.node.api.ArchiveFault;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.raft.Prng;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.machine.SimulatedBucket;
+import io.quorate.sim.machine.SimulatedNode;
+import io.quorate.sim.workload.Clients;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Loses and damages the objects of groups, and compares the status with the truth. It spares the only copy of a record, so the
+ * nodes must mend all by themselves in the end.
+ */
+final class BucketRot {
+    private static final int PASS_MILLIS = 1_500;
+    private static final int LOOK_MILLIS = 700;
+
+    /** Covers the calls that were slow before the bucket became calm, and the wait for the node's turns. */
+    private static final int SLACK_MILLIS = 8_000;
+
+    private static final int OBJECTS_MAX = 12;
+
+    private final ArchiveChecker checker;
+    private final SimulatedBucket bucket;
+    private final List<SimulatedNode> nodes;
+    private final Clients clients;
+    private final Prng prng;
+    private final boolean isTiered;
+
+    private int objectsLeft;
+    private boolean isRotting;
+
+    /** Since when a restore has failed while the status was silent; -1 while there are other faults. */
+    private long silentSinceMillis = -1;
+
+    private Optional<String> unrestorable = Optional.of("no restore was tried");
+
+    /** @param rots false if it only watches for false alarms */
+    BucketRot(
+            ArchiveChecker checker,
+            List<SimulatedNode> nodes,
+            Clients clients,
+            Prng prng,
+            boolean rots,
+            boolean isTiered) {
+        this.checker = checker;
+        this.bucket = checker.bucket();
+        this.nodes = nodes;
+        this.clients = clients;
+        this.prng = prng;
+        this.isTiered = isTiered;
+        if (rots) {
+            objectsLeft = 1 + prng.nextInt(OBJECTS_MAX);
+            bucket.expectRot(PASS_MILLIS, this::onNewObject);
+        }
+    }
+
+    void start() {
+        clients.after(LOOK_MILLIS, "look-at-rot", this::look);
+    }
+
+    void setRotting(boolean rotting) {
+        isRotting = rotting;
+    }
+
+    /** A full pack is followed by its snapshot, and no manifest names either yet. */
+    private void onNewObject(String key) {
+        String pack = key.replace(Manifest.SNAPSHOT_SUFFIX, Pack.SUFFIX);
+        boolean isForBase = !pack.equals(key) || key.endsWith(".0-0" + Pack.SUFFIX);
+        if (isForBase && maySpoil(pack) && prng.nextInt(4) == 0) {
+            objectsLeft--;
+            checker.spoilAtBirth(pack);
+        }
+    }
+
+    private boolean maySpoil(String key) {
+        return isRotting && objectsLeft > 0 && bucket.objects().containsKey(key) && !bucket.wasSpoilt(key);
+    }
+
+    private boolean mayBeOnlyCopy(String key) {
+        String snapshot = key.replace(Pack.SUFFIX, Manifest.SNAPSHOT_SUFFIX);
+        return isTiered
+                && key.endsWith(Pack.SUFFIX)
+                && (key.endsWith(".0-0" + Pack.SUFFIX)
+                        || bucket.objects().containsKey(snapshot)
+                        || bucket.wasSpoilt(snapshot));
+    }
+
+    private void look() {
+        start();
+        if (isRotting && objectsLeft > 0) {
+            String suffix = List.of(Pack.SUFFIX, Pack.SUFFIX, Manifest.SUFFIX, Manifest.SNAPSHOT_SUFFIX)
+                    .get(prng.nextInt(4));
+            List<String> keys = bucket.objects().keySet().stream()
+                    .filter(key -> key.endsWith(suffix) && maySpoil(key) && !mayBeOnlyCopy(key))
+                    .toList();
+            if (!keys.isEmpty()) {
+                objectsLeft--;
+                bucket.spoil(keys.get(prng.nextInt(keys.size())));
+            }
+        }
+        List<ArchiveFault> named = nodes.stream()
+                .filter(SimulatedNode::isInService)
+                .flatMap(node -> node.api().flatMap(api -> api.view().archive()).stream())
+                .flatMap(status -> status.faults().stream())
+                .toList();
+        if (!bucket.hasRotted()) {
+            // With wrong clocks, the nodes disagree about the times that have expired.
+            boolean areClocksRight =
+                    nodes.stream().allMatch(node -> node.clock().isRight());
+            require(
+                    named.stream().allMatch(fault -> fault.beforeMillis() > 0 && !areClocksRight),
+                    Invariant.DAMAGE_IN_BUCKET_IS_NAMED,
+                    "the bucket is intact, but the status names %s",
+                    named);
+        } else if (silentSinceMillis >= 0 && unrestorable.isPresent()) {
+            unrestorable = checker.whyNotRestorable();
+            long now = clients.time().nowMillis();
+            if (unrestorable.isEmpty() || named.stream().anyMatch(fault -> fault.harm() != ArchiveFault.Harm.HISTORY)) {
+                silentSinceMillis = now;
+            }
+            require(
+                    now - silentSinceMillis <= PASS_MILLIS + SLACK_MILLIS,
+                    Invariant.DAMAGE_IN_BUCKET_IS_NAMED,
+                    "the status names no damage, but %s",
+                    unrestorable.orElse(""));
+        }
+    }
+
+    /** Call it only after the faults, when receipts come again. */
+    Optional<String> whyNotMended() {
+        silentSinceMillis = silentSinceMillis < 0 ? clients.time().nowMillis() : silentSinceMillis;
+        return unrestorable.filter(why -> bucket.hasRotted());
+    }
+}
