@@ -33,6 +33,7 @@ import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -135,6 +136,14 @@ class TieredReadsTest {
         }
     }
 
+    private static long segmentsOf(String topic) {
+        try (Stream<Path> files = Files.list(cluster.directory().resolve("node-1/groups/" + groupOf(topic)))) {
+            return files.filter(file -> file.toString().endsWith(".log")).count();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private static long floorOf(String topic) {
         Path base = DataDirectory.baseDirectory(cluster.directory().resolve("node-1"), groupOf(topic));
         try {
@@ -224,6 +233,8 @@ class TieredReadsTest {
     @Test
     @DisplayName("clients hear of a missing object, keep their place, and go on when it is back")
     void missing() throws Exception {
+        // The leader would upload the records again while a segment has them.
+        Await.until("the segment to go", Await.HANG, () -> segmentsOf("lost") == 1);
         List<Path> packs = packsOf("lost");
         for (Path pack : packs) {
             Files.move(pack, Path.of(pack + ".away"));
