@@ -107,7 +107,22 @@ final class Copies {
                 .filter(copy -> !copy.isIntact() && (intact.isEmpty() || NEWER.compare(copy, intact.get()) > 0))
                 .toList();
         boolean areCounted = damagedAhead.stream().allMatch(copy -> copy.log().hasDamagedEntries());
-        return damagedAhead.stream().max(areCounted ? KEEPS_MORE : NEWER).or(() -> intact);
+        return (areCounted ? keepingMost(damagedAhead) : damagedAhead.stream().max(NEWER)).or(() -> intact);
+    }
+
+    /** One entry of a later term behind the damage must not cost all the damaged ones, if another log has them. */
+    private static Optional<Copy> keepingMost(List<Copy> damaged) {
+        return damaged.stream().max(KEEPS_MORE).map(newest -> damaged.stream()
+                .filter(other -> NEWER.compare(other, newest) > 0 && savesMore(other.log(), newest.log()))
+                .max(KEEPS_MORE)
+                .orElse(newest));
+    }
+
+    /** Whether the other log has more of the damaged entries than the newest has intact ones behind its first damage. */
+    private static boolean savesMore(SurveyedLog other, SurveyedLog newest) {
+        long saved = Math.min(other.getLastIndex() - newest.getLastIndex(), newest.getDamagedEntries());
+        return newest.getEndTerm() > 0
+                && saved > newest.getEndIndex() - newest.getLastIndex() - newest.getDamagedEntries();
     }
 
     /**

@@ -82,6 +82,23 @@ class CopiesTest {
                 all.get(best - 1), Copies.of(all, List.of(1, 2, 3, 4, 5)).best().orElseThrow());
     }
 
+    /** Both logs are damaged. That of node 2 is intact up to index 999, and has lost its end. */
+    @ParameterizedTest(name = "it ends at {0}, with {1} damaged entries from index 10 on")
+    @CsvSource({"1001, 991, 2", "1001, 600, 2", "1001, 1, 1", "50, 1, 1", "9000, 5000, 1"})
+    @DisplayName("go on from a log with a later term behind its damage, unless that costs more than it saves:")
+    void laterTermBehindDamage(long end, long damaged, int best) {
+        SurveyedLog.Builder older =
+                copy(2, 2, 1, 999, 0).log().toBuilder().setDamage("rot").setDamagedEntries(0);
+        SurveyedLog.Builder later =
+                older.clone().setLastIndex(9).setEndTerm(2).setEndIndex(end).setDamagedEntries(damaged);
+        List<Copies.Copy> all = List.of(
+                new Copies.Copy(new NodeId(1), later.build(), true),
+                new Copies.Copy(new NodeId(2), older.build(), true));
+
+        assertEquals(
+                all.get(best - 1), Copies.of(all, List.of(1, 2, 3, 4, 5)).best().orElseThrow());
+    }
+
     @Test
     @DisplayName("vouch for the newest log by the other one if that is a part of it, or knows only earlier commits")
     void sameHistory() {
