@@ -18,6 +18,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("sockets")
 @DisplayName("A producer whose topic is changed while it runs")
@@ -145,11 +147,12 @@ class ChangedTopicTest extends ProducerFixture {
         assertEquals(0, get(first).offset());
     }
 
-    @Test
+    @ParameterizedTest(name = "it had {0}")
+    @ValueSource(longs = {130_002_002, 132_001_200})
     @DisplayName("finds the new leader after a restore that has given the partition a lower generation")
-    void lowerGeneration() throws Exception {
+    void lowerGeneration(long before) throws Exception {
         start(3, 1);
-        cluster.partitions.get(0).generation = 132_001_200;
+        cluster.partitions.get(0).generation = before;
         Producer producer = client.producer(FakeCluster.TOPIC, ProducerConfig.DEFAULT);
         get(producer.send(record("before")));
 

@@ -329,8 +329,7 @@ public final class Cluster {
     private void learnMembers(DescribeClusterResponse answer) {
         long generation = answer.getMetadata().getGeneration();
         long commitIndex = answer.getMetadata().getCommitIndex();
-        boolean restored = generation == metadataLeader.generation()
-                && Generations.mayBeOfOtherHistories(generation, members.generation());
+        boolean restored = generation == metadataLeader.generation() && Generations.haveBreakBetween(0, generation);
         boolean older = generation < members.generation() && !restored
                 || generation == members.generation() && commitIndex < members.commitIndex();
         if (older) {
@@ -388,9 +387,9 @@ public final class Cluster {
         boolean newer = heard.generation() > known.generation();
         boolean fills = heard.generation() == known.generation() && known.leaderId() == 0;
         // A restore can give up a history that had higher generations. Its leader has failed, and has no successor.
-        boolean restored = known.leaderId() == 0
-                && heard.leaderId() != 0
-                && Generations.mayBeOfOtherHistories(heard.generation(), known.generation());
+        // The difference may be as small as that of an election. An outdated answer then costs one more attempt.
+        boolean restored =
+                known.leaderId() == 0 && heard.leaderId() != 0 && Generations.haveBreakBetween(0, heard.generation());
         return newer || fills || restored ? heard : known;
     }
 
