@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.peer;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -200,7 +201,12 @@ class GrpcTransportTest {
         /** Closes the node's sockets without warning, as if its process was killed. */
         private void stop() {
             server.shutdownNow();
-            loop.execute(transport::close);
+            ask(() -> {
+                transport.close();
+                return true;
+            });
+            // As in a server: a channel that still looks a name up needs the loop.
+            assertTrue(assertDoesNotThrow(() -> transport.awaitClosed(30, TimeUnit.SECONDS)));
             loop.close(Duration.ofSeconds(5));
             nodes.remove(this);
         }
