@@ -35,7 +35,7 @@ sealed interface HostingState {
     record Unusable(String reason, boolean isRetried) implements HostingState {}
 
     /**
-     * There is no log, because this tenure is over.
+     * No log is open, because this tenure is over or may be. It is tried again when a current registry wants it.
      *
      * @param failure empty while the registry may be replaying old changes after a restart
      */

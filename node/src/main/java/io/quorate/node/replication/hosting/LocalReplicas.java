@@ -191,6 +191,10 @@ public final class LocalReplicas {
         } else if (slot.wanted.member().equals(wanted.member())) {
             slot.wanted = wanted;
             slot.replica().ifPresent(replica -> replica.configure(wanted.settings()));
+            if (isRegistryCurrent && !slot.isLatest) {
+                slot.isLatest = true;
+                openIfOver(slot);
+            }
         } else {
             slot.next = Optional.of(wanted);
             end(slot, PartitionRefusals.replicaLeft(wanted.name()));
@@ -199,6 +203,7 @@ public final class LocalReplicas {
 
     private void begin(Wanted wanted) {
         ReplicaSlot opening = new ReplicaSlot(wanted);
+        opening.isLatest = isRegistryCurrent;
         unclaimed.forget(wanted.name().groupId());
         slots.put(wanted.name().groupId(), opening);
         directories.setReplicaCount(slots.size());
@@ -210,7 +215,7 @@ public final class LocalReplicas {
         ReplicaSlot slot = slots.get(groupId);
         if (slot == null) {
             // The registry may have added and removed the replica while this node was away. Its log then has no slot.
-            unclaimed.leave(groupId, placement);
+            unclaimed.leave(groupId, placement, isRegistryCurrent);
             return;
         }
         slot.next = Optional.empty();
@@ -243,6 +248,12 @@ public final class LocalReplicas {
         load(slot, () -> {});
     }
 
+    private void openIfOver(ReplicaSlot slot) {
+        if (!stopped && slot.state instanceof HostingState.Over) {
+            open(slot);
+        }
+    }
+
     /** Sets the log of a replica aside, and starts it again with an empty one; see {@link ContradictedLogs}. */
     public void copyAnew(long groupId) {
         ReplicaSlot slot = slots.get(groupId);
@@ -261,6 +272,7 @@ public final class LocalReplicas {
 
     /** @param first runs on the same thread, before the log is opened */
     private void load(ReplicaSlot slot, Runnable first) {
+        boolean isLatest = slot.isLatest;
         Wanted wanted = slot.wanted;
         context.loop()
                 .offload(
@@ -269,18 +281,18 @@ public final class LocalReplicas {
                             first.run();
                             return directories
                                     .tenures()
-                                    .open(wanted.name(), MemberId.tenure(wanted.member()), wanted.founders())
+                                    .open(wanted.name(), MemberId.tenure(wanted.member()), wanted.founders(), isLatest)
                                     .map(log -> wanted.origin()
                                             .map(origin -> directories.beginAt(origin, wanted.name(), log))
                                             .orElse(log))
                                     .map(log ->
                                             directories.withBase(wanted.name().groupId(), log));
                         },
-                        log -> log.ifPresentOrElse(found -> onOpened(slot, found), () -> onOver(slot)),
+                        log -> log.ifPresentOrElse(found -> onOpened(slot, found), () -> onOver(slot, isLatest)),
                         fault -> onUnusable(slot, fault));
     }
 
-    private void onOver(ReplicaSlot slot) {
+    private void onOver(ReplicaSlot slot, boolean wasLatest) {
         openingOrClosing--;
         if (slot.hasEnded()) {
             slot.state = new HostingState.Ending("");
@@ -288,6 +300,9 @@ public final class LocalReplicas {
             onClosed(slot);
         } else {
             slot.state = new HostingState.Over("");
+            if (slot.isLatest && !wasLatest) {
+                openIfOver(slot);
+            }
         }
         stoppedIfNothingIsOpen();
     }
@@ -313,7 +328,6 @@ public final class LocalReplicas {
         }
         Wanted wanted = slot.wanted;
         slot.state = new HostingState.Open(partition);
-        confirmTenure(slot);
         RaftCore core = partition.replica().core();
         partition.replica().run(() -> FirstCampaign.schedule(context, wanted, core, slots.size()));
         LOG.debug("{}: opened on {}, last index {}", wanted.name(), context.self(), core.lastIndex());
@@ -443,15 +457,17 @@ public final class LocalReplicas {
     private void endTenure(ReplicaSlot slot) {
         long groupId = slot.wanted.name().groupId();
         int asOf = slot.leftAsOf;
-        boolean isLatest = isRegistryCurrent && slot.next.isEmpty();
+        boolean isLatest = endsLatestTenure(slot);
         context.loop()
                 .offload(
                         queues.of(groupId),
-                        () -> isLatest
-                                ? directories.tenures().endLatest(groupId, asOf)
-                                : directories.tenures().end(groupId, asOf),
-                        gone -> onTenureEnded(slot, asOf, gone),
+                        () -> directories.tenures().end(groupId, asOf, isLatest),
+                        gone -> onTenureEnded(slot, asOf, isLatest, gone),
                         fault -> onTenureNotEnded(slot, fault));
+    }
+
+    private boolean endsLatestTenure(ReplicaSlot slot) {
+        return slot.isLatest || (isRegistryCurrent && slot.next.isEmpty());
     }
 
     /** Retries later: recording the end of a tenure needs disk space. The log is kept until then. */
@@ -468,10 +484,11 @@ public final class LocalReplicas {
         context.loop().schedule(TENURE_RETRY_NANOS, () -> endTenure(slot));
     }
 
-    /** @param gone false if the log on disk belongs to a later tenure, which the registry has not reached yet */
-    private void onTenureEnded(ReplicaSlot slot, int asOf, boolean gone) {
+    /** @param gone false if the log on disk may belong to a later tenure, which the registry has not reached yet */
+    private void onTenureEnded(ReplicaSlot slot, int asOf, boolean wasLatest, boolean gone) {
         long groupId = slot.wanted.name().groupId();
-        if (slot.leftAsOf > asOf && !stopped && !slot.deleted) {
+        boolean knowsMore = slot.leftAsOf > asOf || (!gone && !wasLatest && endsLatestTenure(slot));
+        if (knowsMore && !stopped && !slot.deleted) {
             endTenure(slot);
             return;
         }
@@ -601,38 +618,14 @@ public final class LocalReplicas {
         }
     }
 
-    /** The registry has replayed all changes that this node had applied before its start. */
+    /** The registry has replayed all changes that this node had applied before its start. Repeat each placement then. */
     public void onRegistryCurrent() {
         isRegistryCurrent = true;
-        slots.values().forEach(this::confirmTenure);
-    }
-
-    private void confirmTenure(ReplicaSlot slot) {
-        long groupId = slot.wanted.name().groupId();
-        int tenure = MemberId.tenure(slot.wanted.member());
-        if (isRegistryCurrent
-                && !stopped
-                && !slot.hasEnded()
-                && directories.tenures().isUnconfirmed(groupId, tenure)) {
-            context.loop()
-                    .offload(
-                            queues.of(groupId),
-                            () -> {
-                                directories.tenures().confirm(groupId, tenure);
-                                return tenure;
-                            },
-                            recorded -> {},
-                            fault -> LOG.warn(
-                                    "{} on {}: cannot record its tenure, will try again: {}",
-                                    slot.wanted.name(),
-                                    context.self(),
-                                    fault.getMessage()));
-        }
     }
 
     /** After a restore, the registry can be from an older copy than this disk. A group must not count on this replica. */
     private void failIfOver(ReplicaSlot slot) {
-        if (isRegistryCurrent
+        if (slot.isLatest
                 && slot.state instanceof HostingState.Over over
                 && over.failure().isEmpty()
                 && slot.wanted.target().voters().size() > 1) {
@@ -654,7 +647,6 @@ public final class LocalReplicas {
             // After a restore, a group can be from before a move that the registry takes for finished.
             drive(slot, (groupId, placement) -> {});
             failIfOver(slot);
-            confirmTenure(slot);
             if (slot.countDownToRetry()) {
                 open(slot);
             }

@@ -29,6 +29,9 @@ final class ReplicaSlot {
     /** The latest placement in which this node is not a member. */
     int leftAsOf;
 
+    /** Whether a current registry has wanted this tenure. Otherwise the log on disk may be of a later one. */
+    boolean isLatest;
+
     /** The whole group is deleted, not only this node's replica of it. */
     boolean deleted;
 

@@ -17,10 +17,8 @@ import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import org.slf4j.Logger;
@@ -32,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>A log is never removed because its {@link TenureFile} is missing. That usually means tenure 0, but the file may
  * also be lost. So the log itself is asked ({@link LoggedTenure}). If it is too damaged to tell, the present
  * member takes it over with its term and vote, and repairs it: an empty log in its place might be that of a member which
- * has voted. The file is written once the log names the tenure, or a current registry does.
+ * has voted. Only a current registry names the present member, so such a log is left alone until then.
  *
  * <p>Blocks; one call at a time for each group. After a failure, a call can be repeated.
  */
@@ -45,9 +43,6 @@ final class Tenures {
 
     /** The groups without a file whose log has shown that it is of tenure 0. */
     private final Set<Long> inFirstTenure = Collections.synchronizedSet(new TreeSet<>());
-
-    /** By group id: the tenures that have taken a log over, and have no file yet. */
-    private final Map<Long, Integer> takenOver = Collections.synchronizedMap(new TreeMap<>());
 
     private volatile BiConsumer<Long, String> onSetAside = (groupId, why) -> {};
 
@@ -66,9 +61,10 @@ final class Tenures {
      * Opens or creates the log of one tenure.
      *
      * @param founders the members of the group before its first change
-     * @return empty if the request is outdated: that tenure is over, or a later one has started
+     * @param isLatest whether a current registry names this tenure
+     * @return empty if the request is outdated: that tenure is over, or a later one has or may have started
      */
-    Optional<GroupLog> open(GroupName name, int tenure, Membership founders) {
+    Optional<GroupLog> open(GroupName name, int tenure, Membership founders, boolean isLatest) {
         long groupId = name.groupId();
         Optional<Tenure> recorded = recorded(groupId);
         if (recorded.isEmpty() && tenure == 0) {
@@ -76,9 +72,7 @@ final class Tenures {
         }
         Optional<Tenure> found = recorded.or(() -> askLog(groupId));
         if (found.isEmpty()) {
-            GroupLog log = directories.openPartition(name);
-            takenOver.put(groupId, tenure);
-            return Optional.of(log);
+            return isLatest ? Optional.of(takeOver(name, tenure)) : Optional.empty();
         }
         Tenure known = found.get();
         if (known.number() > tenure || known.number() == tenure && known.isOver()) {
@@ -95,19 +89,16 @@ final class Tenures {
         return Optional.of(directories.openPartition(name));
     }
 
-    /** Whether this tenure has taken the log over, and waits for {@link #confirm}. Does not block. */
-    boolean isUnconfirmed(long groupId, int tenure) {
-        return takenOver.getOrDefault(groupId, -1) == tenure;
-    }
-
-    /**
-     * Records a tenure that has taken the log over. Otherwise the next start would set the repaired log aside, with the
-     * entries that the member has acknowledged. The registry must be current, or the log could be of a later tenure.
-     */
-    void confirm(long groupId, int tenure) {
-        if (isUnconfirmed(groupId, tenure)) {
-            record(groupId, new Tenure(tenure, false));
+    /** The file comes before the replica. Otherwise a restart would set the repaired log aside, with its votes. */
+    private GroupLog takeOver(GroupName name, int tenure) {
+        GroupLog log = directories.openPartition(name);
+        try {
+            record(name.groupId(), new Tenure(tenure, false));
+        } catch (StorageException fault) {
+            log.store().close();
+            throw fault;
         }
+        return log;
     }
 
     private Optional<GroupLog> openFirst(GroupName name) {
@@ -153,11 +144,20 @@ final class Tenures {
     /**
      * Permanently ends a tenure, and removes its log. The log of a later tenure is kept.
      *
-     * @return true if the group's log is gone; false if a later tenure has started
+     * @param isLatest whether a current registry shows that no later tenure has started
+     * @return true if the group's log is gone; false if a later tenure has or may have started
      */
-    boolean end(long groupId, int tenure) {
-        Optional<Tenure> found = recorded(groupId).or(() -> askLogOnce(groupId));
-        if (found.isEmpty()) {
+    boolean end(long groupId, int tenure, boolean isLatest) {
+        Optional<Tenure> found;
+        try {
+            found = recorded(groupId).or(() -> askLogOnce(groupId));
+        } catch (CorruptLogException damagedFile) {
+            found = Optional.empty();
+        }
+        if (found.isEmpty() && !isLatest) {
+            return false;
+        }
+        if (found.isEmpty() && (directories.journal().isBeingSetAside(groupId) || directories.hasLog(groupId))) {
             setAside(groupId, "the node has left the group, but the log is too damaged to show its tenure");
         }
         Tenure known = found.orElse(Tenure.FIRST);
@@ -174,26 +174,9 @@ final class Tenures {
         return true;
     }
 
-    /**
-     * Like {@link #end}, as of a placement of a current registry. No later tenure can have started then, so a damaged file
-     * is not needed any more.
-     */
-    boolean endLatest(long groupId, int tenure) {
-        try {
-            recorded(groupId);
-        } catch (CorruptLogException damaged) {
-            if (directories.hasLog(groupId)) {
-                setAside(groupId, "the node has left the group, and the file with its tenure is damaged");
-            }
-            record(groupId, new Tenure(tenure, true));
-        }
-        return end(groupId, tenure);
-    }
-
     /** Removes the log and the tenure file of a deleted group. */
     void delete(long groupId) {
         inFirstTenure.remove(groupId);
-        takenOver.remove(groupId);
         directories.remove(groupId);
         directories.contradicted().forget(groupId);
         files.forget(groupId);
@@ -276,7 +259,6 @@ final class Tenures {
     private void record(long groupId, Tenure tenure) {
         files.put(groupId, tenure);
         inFirstTenure.remove(groupId);
-        takenOver.remove(groupId);
     }
 
     void setAside(long groupId, String why) {

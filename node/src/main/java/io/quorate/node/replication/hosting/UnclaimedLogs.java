@@ -15,7 +15,10 @@ import org.slf4j.LoggerFactory;
  * the registry says that this node has left its group. Event loop only.
  */
 final class UnclaimedLogs {
-    private static final int NOT_TRIED = -1;
+    /** @param isLatest see {@link Tenures#end} */
+    private record Attempt(int placement, boolean isLatest) {}
+
+    private static final Attempt NOT_TRIED = new Attempt(-1, false);
 
     private static final Logger LOG = LoggerFactory.getLogger(UnclaimedLogs.class);
 
@@ -25,8 +28,8 @@ final class UnclaimedLogs {
     private final GroupDirectories directories;
     private final LongPredicate mayRetry;
 
-    /** By group id: the latest placement for which a removal was tried. */
-    private final SortedMap<Long, Integer> unclaimed = new TreeMap<>();
+    /** By group id: the latest attempt to remove the log. */
+    private final SortedMap<Long, Attempt> unclaimed = new TreeMap<>();
 
     /** @param mayRetry false for a group that has got a replica meanwhile, and for all groups once the node stops */
     UnclaimedLogs(
@@ -56,11 +59,12 @@ final class UnclaimedLogs {
     }
 
     /** Removes the group's log if it is unclaimed, because this node is not a member as of this placement. */
-    void leave(long groupId, int placement) {
-        Integer tried = unclaimed.get(groupId);
-        if (tried != null && tried < placement) {
-            unclaimed.put(groupId, placement);
-            endTenures(groupId, placement);
+    void leave(long groupId, int placement, boolean isLatest) {
+        Attempt tried = unclaimed.get(groupId);
+        if (tried != null && (tried.placement() < placement || (isLatest && !tried.isLatest()))) {
+            Attempt attempt = new Attempt(placement, isLatest);
+            unclaimed.put(groupId, attempt);
+            endTenures(groupId, attempt);
         }
     }
 
@@ -88,10 +92,10 @@ final class UnclaimedLogs {
     }
 
     /** The log may survive this: a registry that replays old changes may end an earlier tenure than the log's. */
-    private void endTenures(long groupId, int placement) {
+    private void endTenures(long groupId, Attempt attempt) {
         loop.offload(
                 queues.of(groupId),
-                () -> directories.tenures().end(groupId, placement),
+                () -> directories.tenures().end(groupId, attempt.placement(), attempt.isLatest()),
                 ended -> {
                     if (ended && unclaimed.remove(groupId) != null) {
                         LOG.info("group {}: {} has left it", groupId, self);
@@ -104,8 +108,8 @@ final class UnclaimedLogs {
                             self,
                             fault.getMessage());
                     loop.schedule(LocalReplicas.TENURE_RETRY_NANOS, () -> {
-                        if (mayRetry.test(groupId)) {
-                            endTenures(groupId, placement);
+                        if (mayRetry.test(groupId) && attempt.equals(unclaimed.get(groupId))) {
+                            endTenures(groupId, attempt);
                         }
                     });
                 });

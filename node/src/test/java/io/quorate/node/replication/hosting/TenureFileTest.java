@@ -54,8 +54,11 @@ class TenureFileTest {
 
     /** Starts the tenure, and stores a vote and an entry. */
     private static void vote(GroupDirectories directories, int tenure) {
-        try (LogStore store =
-                directories.tenures().open(NAME, tenure, FOUNDERS).orElseThrow().store()) {
+        try (LogStore store = directories
+                .tenures()
+                .open(NAME, tenure, FOUNDERS, false)
+                .orElseThrow()
+                .store()) {
             store.putHardState(new HardState(3, Optional.of(new NodeId(1))));
             store.append(
                     List.of(new LogEntry(new EntryId(1, 1), EntryType.COMMAND, 0, 0, 0, Payload.wrap(new byte[500]))));
@@ -69,9 +72,12 @@ class TenureFileTest {
         SimulatedDisk disk = new SimulatedDisk(1);
         vote(directories(disk), 0);
 
-        directories(disk.reopen()).tenures().end(GROUP, 0);
+        directories(disk.reopen()).tenures().end(GROUP, 0, false);
 
-        assertTrue(directories(disk.reopen()).tenures().open(NAME, 0, FOUNDERS).isEmpty());
+        assertTrue(directories(disk.reopen())
+                .tenures()
+                .open(NAME, 0, FOUNDERS, false)
+                .isEmpty());
     }
 
     @Test
@@ -81,16 +87,22 @@ class TenureFileTest {
         vote(directories(disk), 0);
         GroupDirectories directories = directories(disk.reopen());
 
-        try (LogStore second =
-                directories.tenures().open(NAME, 4, FOUNDERS).orElseThrow().store()) {
+        try (LogStore second = directories
+                .tenures()
+                .open(NAME, 4, FOUNDERS, false)
+                .orElseThrow()
+                .store()) {
             assertEquals(HardState.INITIAL, second.recovered().hardState());
         }
         vote(directories, 4);
-        directories.tenures().end(GROUP, 0);
+        directories.tenures().end(GROUP, 0, false);
 
-        assertTrue(directories.tenures().open(NAME, 0, FOUNDERS).isEmpty());
-        try (LogStore second =
-                directories.tenures().open(NAME, 4, FOUNDERS).orElseThrow().store()) {
+        assertTrue(directories.tenures().open(NAME, 0, FOUNDERS, false).isEmpty());
+        try (LogStore second = directories
+                .tenures()
+                .open(NAME, 4, FOUNDERS, false)
+                .orElseThrow()
+                .store()) {
             assertEquals(3, second.recovered().hardState().term());
         }
     }
@@ -105,7 +117,12 @@ class TenureFileTest {
         byte[] written = disk.contents(ROOT.resolve(segment));
         disk.lose(ROOT.resolve("stays/7"));
 
-        directories.tenures().open(NAME, 4, FOUNDERS).orElseThrow().store().close();
+        directories
+                .tenures()
+                .open(NAME, 4, FOUNDERS, false)
+                .orElseThrow()
+                .store()
+                .close();
 
         assertArrayEquals(
                 written, disk.contents(ROOT.resolve("set-aside/group-7-1").resolve(segment)));
@@ -131,10 +148,10 @@ class TenureFileTest {
         GroupDirectories directories = directories(disk);
         vote(directories, 5);
 
-        assertFalse(directories.tenures().end(GROUP, 3));
+        assertFalse(directories.tenures().end(GROUP, 3, false));
         assertEquals(List.of(GROUP), directories.groups());
 
-        assertTrue(directories.tenures().end(GROUP, 8));
+        assertTrue(directories.tenures().end(GROUP, 8, false));
         assertEquals(List.of(), directories.groups());
     }
 
@@ -147,7 +164,7 @@ class TenureFileTest {
         GroupDirectories directories = directories(used);
         used.crashAfter(repetition.getCurrentRepetition());
         try {
-            directories.tenures().end(GROUP, 0);
+            directories.tenures().end(GROUP, 0, false);
         } catch (SimulatedCrash powerLost) {
             // Expected: the test checks the disk after the crash.
         }
@@ -155,7 +172,7 @@ class TenureFileTest {
             used.crash();
         }
 
-        Optional<GroupLog> found = directories(used.reopen()).tenures().open(NAME, 0, FOUNDERS);
+        Optional<GroupLog> found = directories(used.reopen()).tenures().open(NAME, 0, FOUNDERS, false);
 
         found.ifPresent(log -> {
             assertEquals(3, log.store().recovered().hardState().term(), "a vote is forgotten");
@@ -173,7 +190,7 @@ class TenureFileTest {
         GroupDirectories directories = directories(used);
         used.crashAfter(repetition.getCurrentRepetition());
         try {
-            directories.tenures().end(GROUP, 4);
+            directories.tenures().end(GROUP, 4, false);
         } catch (SimulatedCrash powerLost) {
             // Expected: the test checks the disk after the crash.
         }
@@ -181,9 +198,10 @@ class TenureFileTest {
             used.crash();
         }
         GroupDirectories restarted = directories(used.reopen());
-        restarted.tenures().open(NAME, 0, FOUNDERS).ifPresent(log -> log.store().close());
+        restarted.tenures().open(NAME, 0, FOUNDERS, false).ifPresent(log -> log.store()
+                .close());
 
-        assertTrue(restarted.tenures().end(GROUP, 0));
+        assertTrue(restarted.tenures().end(GROUP, 0, false));
 
         assertEquals(List.of(), restarted.groups());
     }
