@@ -233,4 +233,52 @@ class DamageDuringMoveTest {
         assertFalse(hasRecovered);
         assertMovedWithAllRecords(1);
     }
+
+    @ParameterizedTest(name = "they have copied a part: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("accepts the loss of its only voter's end, although the learners are whole and in the majority")
+    void wholeLearners(boolean haveCopied) {
+        create(1);
+        cluster.network()
+                .dropTo((to, message) -> message instanceof PeerMessage.ForGroup sent
+                        && sent.groupId() == 1
+                        && (!haveCopied || to.value() == 3));
+        move(1, 3);
+        cluster.run(2_000);
+        cluster.network().dropTo((to, message) -> message instanceof PeerMessage.ForGroup sent && sent.groupId() == 1);
+        cluster.append(ORDERS, VirtualCluster.plain("lost"));
+        StoredFrame.killAndList(cluster.node(1), EntryType.RECORDS).get(1).rot(false);
+        cluster.network().dropTo((to, message) -> false);
+        startAll();
+
+        assertServedAfterAcceptedLoss();
+    }
+
+    @Test
+    @DisplayName("accepts the loss of a voter's end, if one of the two whole replicas has replaced a lost disk")
+    void readmittedLearner() {
+        create(3);
+        cluster.append(ORDERS, VirtualCluster.plain("rots"));
+        cluster.run(100);
+        cluster.node(3).kill();
+        cluster.node(3).loseDisk();
+        StoredFrame.killAndList(cluster.node(1), EntryType.RECORDS).get(1).rot(false);
+        List.of(1, 3).forEach(node -> cluster.node(node).start());
+        cluster.run(3_000);
+        cluster.change(new ClusterChange.ReadmitNode(3)).value();
+        cluster.run(3_000);
+
+        assertServedAfterAcceptedLoss();
+    }
+
+    private void assertServedAfterAcceptedLoss() {
+        assertEquals(List.of(cluster.node(1)), holders(ClusterView.ReplicaRole.QUARANTINED::equals));
+        followAdvice();
+
+        assertFalse(hasRecovered);
+        assertEquals(List.of(), holders(ClusterView.ReplicaRole.QUARANTINED::equals));
+        List<Payload> served = cluster.read(cluster.lastingLeader(ORDERS), ORDERS, VirtualCluster.from(0))
+                .batches();
+        assertEquals(acknowledged.get(0), served.get(0));
+    }
 }

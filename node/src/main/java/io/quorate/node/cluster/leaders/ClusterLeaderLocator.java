@@ -132,6 +132,11 @@ public final class ClusterLeaderLocator implements LeaderLocator {
     }
 
     @Override
+    public Optional<NodeId> memberOn(GroupName group, NodeId node) {
+        return partitions.apply(group.groupId()).flatMap(partition -> partition.memberOn(node));
+    }
+
+    @Override
     public Predicate<LogGap> bringsBackVotersOf(GroupName group) {
         Optional<TopicState.PartitionState> placed = partitions.apply(group.groupId());
         return gap ->

@@ -35,6 +35,11 @@ public interface LeaderLocator {
         return List.of();
     }
 
+    /** The member that a node runs in the group, according to the registry; empty if that names none. */
+    default Optional<NodeId> memberOn(GroupName group, NodeId node) {
+        return Optional.empty();
+    }
+
     /** Returns a test of whether the loss of a gap may bring back earlier voters. Any thread may run the test. */
     default Predicate<LogGap> bringsBackVotersOf(GroupName group) {
         return gap -> false;

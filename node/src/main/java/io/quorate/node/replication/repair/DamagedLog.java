@@ -35,16 +35,32 @@ import java.util.stream.Stream;
  * @param term the newest term in which this replica may have voted or acknowledged entries
  * @param committedIndex last index that this replica knows to be committed
  * @param knownEnd index of the log's last entry; {@code Long.MAX_VALUE} if that is not known for certain
+ * @param members as far as the replica knows. It has not read the changes in a log that was damaged when it was opened
  * @param registry for the event loop only
  */
 record DamagedLog(
-        GroupName name, LogStore store, long term, long committedIndex, long knownEnd, LeaderLocator registry) {
+        GroupName name,
+        LogStore store,
+        long term,
+        long committedIndex,
+        long knownEnd,
+        Membership members,
+        LeaderLocator registry) {
     /** Empty if no damage is left. That happens if the last step repaired the log and then ran out of open files. */
     Optional<RepairPlan> plan() {
         store.resume();
         return store.damage().isEmpty()
                 ? Optional.empty()
                 : Optional.of(RepairPlan.of(store, term, committedIndex, knownEnd));
+    }
+
+    /** The members by which this replica would go, if it gave up the damage. */
+    Membership keptMembers() {
+        long covered = store.latestSnapshot().map(found -> found.last().index()).orElse(0L);
+        return store.losses()
+                .lastKept(EntryType.MEMBERSHIP, covered + 1)
+                .flatMap(change -> Membership.decode(change.payload()))
+                .orElse(members);
     }
 
     /** Fills the damage. If the peer has marked entries as lost, they are lost here too: this copy is damaged. */

@@ -8,14 +8,17 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.group.LogGap;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -40,6 +43,9 @@ final class LossAcceptance {
     /** The latest part that was asked for. A peer that has answered and could not help is not asked again. */
     private Optional<IntactPart> asked = Optional.empty();
 
+    /** See {@link DamagedLog#keptMembers}. Empty until it is needed, and after each change of the log. */
+    private Optional<Membership> kept = Optional.empty();
+
     LossAcceptance(NodeId self, DamagedLog log, LossCheck check, ClusterClock time) {
         this.time = time;
         this.self = self;
@@ -55,7 +61,12 @@ final class LossAcceptance {
         }
         LossCheck.End end =
                 new LossCheck.End(damage.firstIndex(), log.store().losses().youngEnd());
-        Optional<Refusal> ofPeers = check.whyNotEndHere(end, gone).map(this::notYet);
+        // A learner that reaches into the damage may have become a voter there.
+        Set<NodeId> learners = new TreeSet<>(check.wholePeersBefore(damage.firstIndex()));
+        learners.removeIf(peer -> !isLearner(peer));
+        long seatless = learners.stream().filter(peer -> !hasVoterOn(peer)).count();
+        Optional<Refusal> ofPeers =
+                check.whyNotEndHere(end, gone, learners, seatless).map(this::notYet);
         if (ofPeers.isPresent() || damage.firstIndex() > log.committedIndex()) {
             return ofPeers;
         }
@@ -63,6 +74,34 @@ final class LossAcceptance {
         return Optional.of(refusal("this log would end before index " + damage.firstIndex() + ", and entries up to "
                 + log.committedIndex() + " were applied: restart node " + self.value()
                 + ", and accept the loss then"));
+    }
+
+    /** Whether {@link #objection} needs the log's members, to tell whole learners from whole voters. */
+    boolean lacksMembers() {
+        return kept.isEmpty()
+                && log.store()
+                        .damage()
+                        .filter(Damage::isOpenEnded)
+                        .filter(damage ->
+                                !check.wholePeersBefore(damage.firstIndex()).isEmpty())
+                        .isPresent();
+    }
+
+    void setMembers(Optional<Membership> members) {
+        kept = members;
+    }
+
+    private boolean isLearner(NodeId peer) {
+        return kept.flatMap(
+                        members -> log.registry().memberOn(log.name(), peer).filter(member -> !members.isVoter(member)))
+                .isPresent();
+    }
+
+    private boolean hasVoterOn(NodeId peer) {
+        return kept.orElseThrow().electorates().stream()
+                .flatMap(List::stream)
+                .map(MemberId::node)
+                .anyMatch(peer::equals);
     }
 
     /**

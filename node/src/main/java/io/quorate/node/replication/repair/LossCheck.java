@@ -78,6 +78,11 @@ final class LossCheck {
         return peersWith(end -> end.kept() == 0 || end.kept() > index);
     }
 
+    /** The peers with an intact log that ends before this entry. */
+    Set<NodeId> wholePeersBefore(long index) {
+        return peersWith(end -> end.isOfWholeLog() && end.last() > 0 && end.last() <= index);
+    }
+
     Set<NodeId> emptyPeers() {
         return peersWith(end -> end.isOfWholeLog() && end.last() == 1);
     }
@@ -115,11 +120,17 @@ final class LossCheck {
      * So replicas cut one at a time, the longest log first, and only until a majority takes part. A leader then needs
      * the vote of each of them, so it has every entry that any of them has. A replica that has cut its log reports it
      * as whole to the next one. The check uses only these reports, because a restart would lose any local note.
+     *
+     * @param learners peers that cannot help to elect a leader
+     * @param seatless how many of these run on a node that has no voter either. The voter of a lost disk still counts
      */
-    Optional<String> whyNotEndHere(End end, Set<Integer> gone) {
-        long whole = ends.values().stream().filter(End::isOfWholeLog).count();
-        if (2 * whole > peerCount + 1) {
-            return Optional.of("a majority of the replicas is whole: this one is repaired when they have a leader");
+    Optional<String> whyNotEndHere(End end, Set<Integer> gone, Set<NodeId> learners, long seatless) {
+        long whole = peersWith(End::isOfWholeLog).stream()
+                .filter(peer -> !learners.contains(peer))
+                .count();
+        if (2 * whole > peerCount + 1 - seatless) {
+            return Optional.of("a majority of the replicas is whole: this one is repaired when they have a leader;"
+                    + " if an unfinished move keeps them from electing one, see `quorate recover --help`");
         }
         return ends.entrySet().stream()
                 .filter(other -> !other.getValue().isOfWholeLog()

@@ -54,6 +54,7 @@ public final class NodeRepairs implements RepairDesk.Maker {
                 replica.core().term(),
                 replica.appliedIndex(),
                 knownEnd,
+                replica.core().membership(),
                 context.locator());
         return new ReplicaRepair(
                 context.self(),

@@ -235,6 +235,15 @@ final class ReplicaRepair {
         forgetFetched();
         comparing = false;
         failedPeers = 0;
+        if (!noPeerHasEntries) {
+            loss.setMembers(Optional.empty());
+        } else if (loss.lacksMembers()) {
+            onDisk(log::keptMembers, members -> {
+                loss.setMembers(Optional.of(members));
+                inspect();
+            });
+            return;
+        }
         onDisk(log::plan, found -> {
             if (found.isEmpty()) {
                 leaveQueue();
