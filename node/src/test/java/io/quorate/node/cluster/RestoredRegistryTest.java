@@ -14,17 +14,23 @@ import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("tables")
 @DisplayName("The registry of a rolling backup whose older and newer copies each have a majority of their voters")
 class RestoredRegistryTest {
-    private final VirtualCluster cluster = VirtualCluster.started(6);
+    private final VirtualCluster cluster = VirtualCluster.started(7);
     private List<VirtualNode> older;
     private List<VirtualNode> newer;
+
+    /** Never votes, but gives either side most of the nodes. */
+    private VirtualNode learner;
 
     @BeforeEach
     void replaceVoterDuringBackup() {
@@ -36,7 +42,6 @@ class RestoredRegistryTest {
                         node -> !voters().contains(node.id().value())))
                 .toList();
         older = votersFirst.subList(0, 3);
-        newer = votersFirst.subList(3, 6);
         List<SimulatedDisk> copies = new ArrayList<>();
         older.forEach(node -> copies.add(node.backup()));
 
@@ -46,13 +51,27 @@ class RestoredRegistryTest {
         cluster.await("another voter", () -> !voters().contains(replaced.id().value()));
         cluster.create("late", 1, 3, 0).value();
         cluster.run(1_000);
+        newer = new ArrayList<>(votersFirst.subList(3, 7));
         newer.forEach(node -> copies.add(node.backup()));
+        learner = newer.stream()
+                .filter(node -> !voters().contains(node.id().value()))
+                .findFirst()
+                .orElseThrow();
+        newer.remove(learner);
 
         cluster.running().forEach(VirtualNode::kill);
         for (VirtualNode node : votersFirst) {
             node.restore(copies.remove(0));
             node.adopt();
         }
+    }
+
+    private List<VirtualNode> withLearner(List<VirtualNode> side) {
+        return Stream.concat(side.stream(), Stream.of(learner)).toList();
+    }
+
+    private List<VirtualNode> leaders() {
+        return cluster.running().stream().filter(VirtualNode::leadsRegistry).toList();
     }
 
     private List<Integer> voters() {
@@ -71,16 +90,59 @@ class RestoredRegistryTest {
     @ValueSource(booleans = {true, false})
     @DisplayName("goes on from the copies that have elected a leader before the others start")
     void oneSideFirst(boolean isOlderFirst) {
-        startWithOneLeader(isOlderFirst ? older : newer);
+        startWithOneLeader(withLearner(isOlderFirst ? older : newer));
         startWithOneLeader(isOlderFirst ? newer : older);
 
         assertAllHave(isOlderFirst ? new String[] {"early"} : new String[] {"early", "late"});
     }
 
+    @ParameterizedTest(name = "the older side has most nodes: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("goes on from the side with most nodes, if the sides do not hear each other")
+    void sidesApart(boolean isOlderLarger) {
+        List<VirtualNode> larger = withLearner(isOlderLarger ? older : newer);
+        VirtualNode waiting = (isOlderLarger ? newer : older).get(0);
+        cluster.network().split(larger);
+
+        startWithOneLeader(cluster.all());
+
+        assertTrue(larger.containsAll(leaders()));
+        String warnings = waiting.api().view().warnings().toString();
+        assertTrue(warnings.contains("hears 3 of its 7 nodes, and needs 4"), warnings);
+        cluster.network().split(List.of());
+        assertAllHave(isOlderLarger ? new String[] {"early"} : new String[] {"early", "late"});
+    }
+
+    @Test
+    @DisplayName("gets no second leader with the help of a learner that has followed the first")
+    void learnerChangesSides() {
+        cluster.network().split(newer);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.run(8_000);
+
+        cluster.network().split(older);
+        cluster.run(8_000);
+
+        assertEquals(1, leaders().size());
+    }
+
+    @Test
+    @DisplayName("counts a node that starts without a copy, as its warning says")
+    void emptyNode() {
+        newer.forEach(VirtualNode::start);
+        cluster.run(5_000);
+        assertEquals(List.of(), leaders());
+
+        learner.loseDisk();
+        learner.start();
+
+        cluster.await("a leader", () -> newer.stream().anyMatch(VirtualNode::leadsRegistry));
+    }
+
     @Test
     @DisplayName("waits for nodes that are heard a second later than the others")
     void lateContact() {
-        older.forEach(VirtualNode::start);
+        withLearner(older).forEach(VirtualNode::start);
         cluster.run(1_000);
         startWithOneLeader(newer);
 
@@ -99,7 +161,7 @@ class RestoredRegistryTest {
 
         rival.kill();
         cluster.network().keepFromLeadingRegistry(older.get(2).id());
-        startWithOneLeader(List.of(older.get(2)));
+        startWithOneLeader(List.of(older.get(2), learner));
 
         assertFalse(asked.api().view().warnings().toString().contains("newer registry"));
     }

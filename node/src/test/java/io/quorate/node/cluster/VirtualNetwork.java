@@ -33,6 +33,7 @@ final class VirtualNetwork {
     private BiPredicate<NodeId, PeerMessage> dropped = (from, message) -> false;
     private BiPredicate<NodeId, PeerMessage> droppedTo = (to, message) -> false;
     private List<NodeId> raftSide = List.of();
+    private List<NodeId> cutSide = List.of();
     /** Rewrites messages in transit, for example to imitate another release. */
     interface Dialect {
         PeerMessage speak(NodeId from, NodeId to, PeerMessage message);
@@ -63,6 +64,11 @@ final class VirtualNetwork {
     /** Drops Raft's messages between these nodes and the others. Replaces the previous rule. */
     void splitRaft(List<VirtualNode> side) {
         raftSide = side.stream().map(VirtualNode::id).toList();
+    }
+
+    /** Like {@link #splitRaft}, for all messages. */
+    void split(List<VirtualNode> side) {
+        cutSide = side.stream().map(VirtualNode::id).toList();
     }
 
     /** Delays the messages that match, so that others overtake them. Replaces the previous rule. */
@@ -119,6 +125,7 @@ final class VirtualNetwork {
     private boolean isConnected(NodeId from, NodeId to) {
         return endpoints.containsKey(from)
                 && endpoints.containsKey(to)
+                && cutSide.contains(from) == cutSide.contains(to)
                 && !isolated.contains(from)
                 && !isolated.contains(to);
     }

@@ -493,7 +493,7 @@ class VotersTest {
     }
 
     @Test
-    @DisplayName("stops no other node if only three voters were adopted, though these elect a leader")
+    @DisplayName("elects no leader while only three adopted voters run, and stops no other node")
     void votersAdopted() {
         startIn("aaabbbccc");
         List<VirtualNode> three = voters().stream().limit(3).map(cluster::node).toList();
@@ -502,8 +502,8 @@ class VotersTest {
         cluster.all().forEach(VirtualNode::kill);
         three.forEach(VirtualNode::adopt);
         three.forEach(VirtualNode::start);
-        cluster.awaitReady();
-        cluster.run(3_000);
+        cluster.run(8_000);
+        assertTrue(three.stream().noneMatch(VirtualNode::leadsRegistry));
 
         others.forEach(VirtualNode::start);
         cluster.run(5_000);

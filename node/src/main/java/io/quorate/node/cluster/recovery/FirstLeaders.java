@@ -7,6 +7,7 @@ import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.ask.Questions;
+import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
@@ -41,7 +42,10 @@ import java.util.stream.Stream;
  * asker's copies, so of two nodes that decide at the same time, each knows of the other.
  *
  * <p>A node that was added or removed during the backup is trusted by only one side. So the registry is compared with
- * every node that is up. An untrusted copy can hold a replica back, but never counts as its vote. Event loop only.
+ * every node that is up. An untrusted copy can hold a replica back, but never counts as its vote.
+ *
+ * <p>Sides that do not hear each other cannot compare. A large cluster replaces the registry's voters by itself, so each
+ * side may have a majority of its own voters. Only one can hear most of all nodes, and the other waits. Event loop only.
  */
 public final class FirstLeaders {
     public static final int KIND_NUMBER = 13;
@@ -237,7 +241,11 @@ public final class FirstLeaders {
                 .toList();
         Predicate<NodeId> mayStart = voter -> !told.contains(MemberId.node(voter));
         boolean hasWaited = calls > CALLS_TO_CONNECT;
-        Optional<RestoredCopy> rival = own.rivalBefore(copies, Integer.MAX_VALUE, mayStart);
+        Optional<RestoredCopy> rival = own.rivalBefore(copies, Integer.MAX_VALUE, mayStart)
+                .or(() -> copies.values().stream()
+                        .filter(copy -> copy.hasGoneOnWithout(own))
+                        .findFirst());
+        Optional<String> tooFew = whyTooFew(own);
         if (hasWaited && rival.filter(RestoredCopy::isHeld).isPresent()) {
             warnOf(rival.get());
         } else if (hasWaited
@@ -245,12 +253,29 @@ public final class FirstLeaders {
                 && rival.filter(other -> !other.membership().isMember(own.member()))
                         .isPresent()) {
             warnOfExclusion(rival.get());
+        } else if (hasWaited && own.canCampaign() && tooFew.isPresent()) {
+            warnings.raise(WARNING, tooFew.get());
         } else {
             warnings.clear(WARNING);
         }
         // An adopted copy does not know the nodes that were added after it. They need the time to call.
         boolean hasHeardAll = !isAdopted && otherNodes.get().stream().allMatch(peers::takesPart);
-        return (hasWaited || hasHeardAll) && rival.isEmpty() && couldWin(own, copies);
+        return (hasWaited || hasHeardAll) && rival.isEmpty() && tooFew.isEmpty() && couldWin(own, copies);
+    }
+
+    /** Empty if this node hears most nodes of its copy, or if they are so few that all get a vote. */
+    private Optional<String> whyTooFew(RestoredCopy own) {
+        List<NodeId> nodes = Stream.concat(
+                        Stream.of(self),
+                        own.membership().others(own.member()).stream().map(MemberId::node))
+                .distinct()
+                .toList();
+        long heard = nodes.stream().filter(peers::isUp).count();
+        int needed = nodes.size() / 2 + 1;
+        return nodes.size() <= MetadataLimits.VOTERS || heard >= needed
+                ? Optional.empty()
+                : Optional.of("the restored registry hears " + heard + " of its " + nodes.size() + " nodes, and needs "
+                        + needed + ": start more of them, with an empty directory if they have no copy");
     }
 
     private void warnOfExclusion(RestoredCopy rival) {

@@ -3,6 +3,7 @@ package io.quorate.node.cluster.recovery;
 
 import com.google.protobuf.ByteString;
 import io.quorate.internal.v1.ReplicaCopy;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.EntryId;
@@ -38,6 +39,11 @@ record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean 
                         && other.comesBefore(this, placement)
                         && other.mightWin(this, others, mayStart))
                 .findFirst();
+    }
+
+    /** Whether this copy has followed a leader of other voters since the break. A lost journal leaves one such entry too. */
+    boolean hasGoneOnWithout(RestoredCopy own) {
+        return !isHeld && isRivalOf(own) && last.index() > 1 && Breaks.lieBetween(own.last.term(), last.term());
     }
 
     boolean getsVoteOf(@Nullable RestoredCopy voter) {
