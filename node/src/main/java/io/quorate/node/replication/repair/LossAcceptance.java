@@ -22,6 +22,7 @@ import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Decides what an operator's request to accept a loss does to a damaged log, and words the refusals. Event loop only. */
 final class LossAcceptance {
@@ -64,7 +65,9 @@ final class LossAcceptance {
         // A learner that reaches into the damage may have become a voter there.
         Set<NodeId> learners = new TreeSet<>(check.wholePeersBefore(damage.firstIndex()));
         learners.removeIf(peer -> !isLearner(peer));
-        long seatless = learners.stream().filter(peer -> !hasVoterOn(peer)).count();
+        long seatless = learners.stream()
+                .filter(peer -> votersOn(peer).findAny().isEmpty())
+                .count();
         Optional<Refusal> ofPeers =
                 check.whyNotEndHere(end, gone, learners, seatless).map(this::notYet);
         if (ofPeers.isPresent() || damage.firstIndex() > log.committedIndex()) {
@@ -91,17 +94,19 @@ final class LossAcceptance {
         kept = members;
     }
 
+    /** The registry may be behind the log, and name an earlier member than the voter on that node. */
     private boolean isLearner(NodeId peer) {
-        return kept.flatMap(
-                        members -> log.registry().memberOn(log.name(), peer).filter(member -> !members.isVoter(member)))
-                .isPresent();
+        return kept.isPresent()
+                && log.registry()
+                        .memberOn(log.name(), peer)
+                        .filter(member ->
+                                votersOn(peer).allMatch(voter -> MemberId.tenure(voter) < MemberId.tenure(member)))
+                        .isPresent();
     }
 
-    private boolean hasVoterOn(NodeId peer) {
-        return kept.orElseThrow().electorates().stream()
-                .flatMap(List::stream)
-                .map(MemberId::node)
-                .anyMatch(peer::equals);
+    private Stream<NodeId> votersOn(NodeId peer) {
+        return kept.orElseThrow().electorates().stream().flatMap(List::stream).filter(voter -> MemberId.node(voter)
+                .equals(peer));
     }
 
     /**
