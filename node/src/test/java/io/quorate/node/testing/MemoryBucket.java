@@ -13,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /** A bucket in memory that fails on demand. */
@@ -33,6 +34,9 @@ public final class MemoryBucket implements Bucket {
     public final AtomicInteger gets = new AtomicInteger();
     public final AtomicInteger lists = new AtomicInteger();
     public final AtomicLong readBytes = new AtomicLong();
+
+    /** May change the bytes of each new object. */
+    public volatile BiConsumer<String, byte[]> onPut = (key, bytes) -> {};
 
     private final String url;
 
@@ -78,7 +82,9 @@ public final class MemoryBucket implements Bucket {
             public void commit() {
                 check(key);
                 puts.incrementAndGet();
-                objects.put(key, content.toByteArray());
+                byte[] bytes = content.toByteArray();
+                onPut.accept(key, bytes);
+                objects.put(key, bytes);
             }
 
             @Override

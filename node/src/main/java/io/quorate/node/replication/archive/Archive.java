@@ -30,6 +30,7 @@ import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,6 +71,9 @@ public final class Archive {
     private long steps;
 
     private long warnedMillis;
+
+    /** The leader that joins packs, if any. One at a time leaves the other turns to the tails. */
+    private @Nullable Leadership joining;
 
     /**
      * @param packBytes the size of this node's segments
@@ -138,6 +142,18 @@ public final class Archive {
 
     int packBytes() {
         return packBytes;
+    }
+
+    boolean isJoining() {
+        return joining != null && !joining.isOver();
+    }
+
+    void beginJoin(Leadership leader) {
+        joining = leader;
+    }
+
+    void endJoin(Leadership leader) {
+        joining = leader.equals(joining) ? null : joining;
     }
 
     Turns turns() {

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.archive;
 
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.replica.Replica;
+import java.util.Optional;
 
 /** A replica as the archive sees it. The registry, coordinators and partitions are all archived alike. Event loop only. */
 public interface ArchivedReplica {
@@ -11,6 +13,11 @@ public interface ArchivedReplica {
 
     default PartitionLog log() {
         return PartitionLog.withoutRecords(replica());
+    }
+
+    /** Empty unless it is a partition with records. */
+    default Optional<TopicSettings> settings() {
+        return Optional.empty();
     }
 
     /** Whether compaction makes the base. The archive then copies that, and packs only the entries after it. */

@@ -62,6 +62,7 @@ final class Archiver {
     private final Rebase rebase;
     private final FolderCheck check;
     private final Deletion deletion;
+    private final PackJoin join;
     private final Runnable turn;
 
     private boolean isListed;
@@ -116,6 +117,7 @@ final class Archiver {
         this.rebase = new Rebase(leader, replica, node.setup().intervalMillis());
         this.check = new FolderCheck(node, this, leader, source);
         this.deletion = new Deletion(node, leader, replica, check);
+        this.join = new PackJoin(node, leader, source, check);
         this.turn = () ->
                 replica.context().loop().execute(() -> next().orElse(this::end).run());
     }
@@ -299,7 +301,7 @@ final class Archiver {
             return tail.or(() -> rebasing).or(this::renewal).or(this::deletion);
         }
         // A full pack spares the tail its entries.
-        return fullPack().or(() -> tail).or(this::renewal).or(this::deletion);
+        return fullPack().or(() -> tail).or(this::joining).or(this::renewal).or(this::deletion);
     }
 
     private boolean hasGap() {
@@ -412,6 +414,20 @@ final class Archiver {
                             succeed();
                         }),
                         this::fail));
+    }
+
+    private Optional<Runnable> joining() {
+        List<Pack> packs = trouble.isEmpty() ? join.due(manifest.base()) : List.of();
+        if (!isUsed && !packs.isEmpty()) {
+            // A failed join deletes its pack, and only a leader with a manifest of its own deletes.
+            return Optional.of(() -> publish(manifest));
+        }
+        return packs.isEmpty()
+                ? Optional.empty()
+                : Optional.of(() -> join.start(
+                        packs,
+                        joined -> publish(manifest.withBase(manifest.base().withJoined(joined))),
+                        this::end));
     }
 
     private void rebase() {

@@ -83,6 +83,9 @@ public record Manifest(
     /** No step begins to pack at this number. A manifest is sent as one message of up to 4 MiB, with that step's packs. */
     public static final int MAX_PACKS = 22_000;
 
+    /** From this number on, the archive joins small packs. */
+    public static final int JOINED_FROM_PACKS = 32;
+
     public static final String SUFFIX = ".manifest";
     public static final String SNAPSHOT_SUFFIX = ".snapshot";
 
@@ -227,6 +230,15 @@ public record Manifest(
                         .map(pack -> byName.getOrDefault(pack.name(), pack))
                         .toList(),
                 floor);
+    }
+
+    /** Puts a pack in the place of those whose records it has. */
+    public Manifest withJoined(Pack joined) {
+        List<Pack> all = new ArrayList<>(
+                packs.subList(0, packs.size() - packsAfter(joined.baseOffset()).size()));
+        all.add(joined);
+        all.addAll(packsAfter(joined.nextOffset()));
+        return withPacks(all, floor);
     }
 
     public Manifest withSweep(long newSweptOffset, long newHorizon) {

@@ -89,6 +89,9 @@ final class Tiers {
                 ? archived().flatMap(archived -> (rises ? raise(archived, until, leastFloor) : Optional.<Move>empty())
                         .or(() -> relocate(archived, held.stream().filter(moves).toList())))
                 : Optional.empty();
+        if (move.isEmpty() && tiering.isPresent() && !isCompacted && held.size() >= Manifest.JOINED_FROM_PACKS) {
+            move = archived().flatMap(archived -> takeJoined(archived, held));
+        }
         if (move.filter(found -> node.archive.get().isAnyFlawed(replica.name().groupId(), found.taken()))
                 .isPresent()) {
             trouble = Obstacle.FAILING;
@@ -143,7 +146,25 @@ final class Tiers {
         if (released.isEmpty()) {
             return Optional.empty();
         }
-        Pack last = released.get(firstOf(released).size() - 1);
+        return takeUpTo(archived, released.get(firstOf(released).size() - 1));
+    }
+
+    /** The archive keeps the parts of a joined pack for as long as the base names them. */
+    private Optional<Move> takeJoined(Manifest archived, List<Pack> held) {
+        if (held.stream().anyMatch(Pack::isLocal)
+                || Archive.isCompactedFurther(replica.base().manifest(), archived)) {
+            return Optional.empty();
+        }
+        // Only fewer packs are worth a step.
+        return archived.packsAfter(replica.lowWatermark()).stream()
+                .limit(held.size() - 1)
+                .filter(pack -> pack.nextOffset() == replica.base().floor()
+                        && pack.location().orElseThrow().lastIndex() > 0)
+                .findFirst()
+                .flatMap(last -> takeUpTo(archived, last));
+    }
+
+    private Optional<Move> takeUpTo(Manifest archived, Pack last) {
         return Optional.of(release(
                 archived.packs().subList(0, archived.packs().indexOf(last) + 1),
                 (shelf, name) -> new ArchivedPrefix(shelf, folderOf(last), name, archived, last)));

@@ -33,6 +33,7 @@ final class HostedPartition implements HostedReplica {
     /** Null until the topic is compacted or tiered, or any replica turns out to have a base. */
     private @Nullable BaseKeeper keeper;
 
+    private TopicSettings settings;
     private boolean mayRecycle;
 
     /** Whether replaced values must be off the disk by a certain time. A reused file would keep them. */
@@ -81,7 +82,13 @@ final class HostedPartition implements HostedReplica {
         configureBase(settings);
     }
 
+    @Override
+    public Optional<TopicSettings> settings() {
+        return Optional.of(settings);
+    }
+
     private void configureBase(TopicSettings settings) {
+        this.settings = settings;
         if (settings.isCompacted() || settings.isTiered() || keeper != null) {
             keeper().configure(settings);
         }

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.archive;
+
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Chooses the small packs that become one. It cuts a partition's packs into <em>runs</em> that fit its limits. A finished run is
+ * joined as a whole. The last one still grows, so it is joined only when it has many packs.
+ *
+ * <pre>
+ *   [   week 1   ][   week 2   ][ joined ][ joined ][][][][][]
+ * </pre>
+ *
+ * @param maxBytes of the batches of a run
+ * @param maxMillis between the first and the last append of a run
+ */
+record JoinRule(long maxBytes, long maxMillis) {
+    /** A manifest of fewer packs is too small to be worth a join. */
+    static final int FEWEST_PACKS = Manifest.JOINED_FROM_PACKS;
+
+    /** A join holds up the tail of its partition, for a request or two for each pack. */
+    private static final int MOST_PACKS = 2 * FEWEST_PACKS;
+
+    /** A trimmed record stays in the bucket as long as any other of its pack, so those must be of about its age. */
+    private static final long LONGEST_MILLIS = TimeUnit.DAYS.toMillis(7);
+
+    /** Retention deletes whole packs, so one pack has at most this part of it. */
+    private static final int PACKS_PER_RETENTION = 8;
+
+    /** A pack of the last run is written again only with this many times its size. That bounds how often a byte is copied. */
+    private static final int GROWTH = 4;
+
+    /** A join moves its bytes three times, so it takes only half of those of a full pack. */
+    static JoinRule of(TopicSettings settings, long packBytes) {
+        return new JoinRule(
+                partOf(settings.get(TopicSetting.RETENTION_BYTES), packBytes / 2),
+                partOf(settings.get(TopicSetting.RETENTION_MS), LONGEST_MILLIS));
+    }
+
+    private static long partOf(long retention, long most) {
+        return retention > 0 ? Math.min(most, retention / PACKS_PER_RETENTION) : most;
+    }
+
+    /**
+     * Returns none, or at least two neighbours.
+     *
+     * @param isUsable false for a pack that must stay as it is
+     */
+    List<Pack> choose(List<Pack> packs, Predicate<Pack> isUsable) {
+        for (int from = 0; packs.size() >= FEWEST_PACKS && from < packs.size(); ) {
+            int to = endOfRun(packs, from, isUsable);
+            List<Pack> run = to < packs.size() ? packs.subList(from, to) : dueOfLast(packs.subList(from, to));
+            if (run.size() > 1) {
+                return smallestPart(run);
+            }
+            from = to;
+        }
+        return List.of();
+    }
+
+    private int endOfRun(List<Pack> packs, int from, Predicate<Pack> isUsable) {
+        long bytes = 0;
+        long oldest = Long.MAX_VALUE;
+        long newest = 0;
+        long nextIndex = packs.get(from).location().orElseThrow().firstIndex();
+        for (int to = from; to < packs.size(); to++) {
+            Pack pack = packs.get(to);
+            Location at = pack.location().orElseThrow();
+            bytes += pack.batchBytes();
+            oldest = Math.min(oldest, pack.minAppendMillis());
+            newest = Math.max(newest, pack.maxAppendMillis());
+            // The name of the joined pack promises all entries between its indexes. A copy has no indexes.
+            boolean follows = at.lastIndex() > 0 && at.firstIndex() == nextIndex;
+            if (!follows || bytes > maxBytes || newest - oldest > maxMillis || !isUsable.test(pack)) {
+                return Math.max(to, from + 1);
+            }
+            nextIndex = at.lastIndex() + 1;
+        }
+        return packs.size();
+    }
+
+    private static List<Pack> dueOfLast(List<Pack> run) {
+        long after = run.stream().mapToLong(Pack::batchBytes).sum();
+        for (int from = 0; run.size() - from >= FEWEST_PACKS; from++) {
+            after -= run.get(from).batchBytes();
+            if (GROWTH * run.get(from).batchBytes() <= after) {
+                return run.subList(from, run.size());
+            }
+        }
+        return List.of();
+    }
+
+    /** The first part of a long run would have the result of the last join each time. */
+    private static List<Pack> smallestPart(List<Pack> run) {
+        int best = 0;
+        long excess = 0;
+        for (int from = 1; from + MOST_PACKS <= run.size(); from++) {
+            excess += run.get(from + MOST_PACKS - 1).batchBytes()
+                    - run.get(from - 1).batchBytes();
+            if (excess < 0) {
+                best = from;
+                excess = 0;
+            }
+        }
+        return run.subList(best, Math.min(run.size(), best + MOST_PACKS));
+    }
+}

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.archive;
+
+import io.quorate.logstore.Snapshot;
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.base.EntryCursor;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.PackWriter;
+import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Replaces small full packs by the one that a longer segment would have given. That is a full pack like any other, with its snapshot.
+ * The small ones then expire like all objects that no manifest and no base names. Event loop only.
+ */
+final class PackJoin {
+    /** After a failure, the next join waits for this many intervals. */
+    private static final int PAUSE_INTERVALS = 8;
+
+    private final Archive node;
+    private final Leadership leader;
+    private final ArchivedReplica source;
+    private final Replica replica;
+    private final FolderCheck check;
+
+    /** The packs that were missing or damaged. Their neighbours are joined without them. */
+    private final Set<StepName> unreadable = new TreeSet<>();
+
+    private long failedMillis;
+
+    PackJoin(Archive node, Leadership leader, ArchivedReplica source, FolderCheck check) {
+        this.node = node;
+        this.leader = leader;
+        this.source = source;
+        this.check = check;
+        this.replica = source.replica();
+    }
+
+    /** The packs that are to be joined now; mostly none. */
+    List<Pack> due(Manifest archived) {
+        TopicSettings settings = source.settings().orElse(null);
+        long restedMillis = Math.abs(replica.context().time().millis() - failedMillis);
+        if (settings == null
+                || archived.packs().size() < JoinRule.FEWEST_PACKS
+                || source.isCompacted()
+                || node.isJoining()
+                || check.isLatestFlawed()
+                || !leader.writesRecordTimes()
+                || restedMillis < PAUSE_INTERVALS * node.setup().intervalMillis()) {
+            return List.of();
+        }
+        return JoinRule.of(settings, node.packBytes())
+                .choose(
+                        candidates(archived, settings.isTiered()),
+                        pack -> pack.baseOffset() >= replica.lowWatermark() && !unreadable.contains(pack.step()));
+    }
+
+    /** Segments leave the disks pack by pack, so a tiered topic joins only those that have left. A local pack keeps its copy. */
+    private List<Pack> candidates(Manifest archived, boolean isTiered) {
+        List<Pack> inLog = archived.packsAfter(replica.base().floor());
+        if (!isTiered) {
+            return inLog;
+        }
+        return replica.base().manifest().packs().stream().anyMatch(Pack::isLocal)
+                ? List.of()
+                : archived.packs().subList(0, archived.packs().size() - inLog.size());
+    }
+
+    /** @param onFailed a failed join leaves the backup as it was, so it is only logged */
+    void start(List<Pack> packs, Consumer<Pack> then, Runnable onFailed) {
+        Location last = packs.get(packs.size() - 1).location().orElseThrow();
+        Location at = leader.nextLocation(packs.get(0).location().orElseThrow().firstIndex(), last.lastIndex());
+        node.beginJoin(leader);
+        leader.onBucket(
+                () -> join(packs, last, at),
+                joined -> {
+                    node.endJoin(leader);
+                    then.accept(joined);
+                },
+                fault -> {
+                    node.endJoin(leader);
+                    note(packs, fault);
+                    // A restore prefers the newest pack of an entry, so one that is not verified must go.
+                    leader.onBucket(
+                            () -> {
+                                leader.shelf().delete(List.of(at.name(Pack.SUFFIX)));
+                                return onFailed;
+                            },
+                            Runnable::run,
+                            again -> onFailed.run());
+                });
+    }
+
+    private void note(List<Pack> packs, StorageException fault) {
+        failedMillis = replica.context().time().millis();
+        if (fault instanceof DamagedBaseException || BucketException.kindOf(fault) == ArchiveTrouble.Kind.MISSING) {
+            packs.stream()
+                    .map(Pack::step)
+                    .filter(step -> fault.file().toString().contains(step.toString()))
+                    .forEach(unreadable::add);
+            check.suspect(String.valueOf(fault.file().getFileName()));
+        }
+        if (!(fault instanceof Leadership.Ended)) {
+            node.note("a join of packs of " + replica.name().label(), fault, Optional.empty());
+        }
+    }
+
+    /** Blocks. */
+    private Pack join(List<Pack> packs, Location last, Location at) {
+        BucketShelf shelf = leader.shelf();
+        Snapshot end = ArchiveManifest.getSnapshot(shelf, last);
+        Pack joined;
+        try (PackWriter writer = new PackWriter(shelf, at, true)) {
+            packs.forEach(pack -> copy(pack, writer));
+            joined = writer.finishVerbatim().at(Optional.of(at));
+        }
+        ArchiveManifest.putSnapshot(shelf, at, end);
+        // The joined pack may become the only copy.
+        new ObjectReading(shelf, List.of(ArchivedObject.of(joined))).finish().forEach((object, kind) -> {
+            throw new BucketException(kind, shelf.keyOf(object.name()), "is missing or damaged", null);
+        });
+        if (joined.records() != packs.stream().mapToLong(Pack::records).sum()
+                || joined.baseOffset() != packs.get(0).baseOffset()
+                || joined.nextOffset() != ArchiveManifest.getSnapshot(shelf, at).nextOffset()) {
+            throw new IllegalStateException(joined + " differs from its parts");
+        }
+        return joined;
+    }
+
+    private void copy(Pack pack, PackWriter writer) {
+        BucketShelf shelf = leader.shelf();
+        Location at = pack.location().orElseThrow();
+        try (EntryCursor cursor = new EntryCursor(at, shelf.pathOf(at.name(Pack.SUFFIX)), shelf.open(pack))) {
+            for (long index = at.firstIndex(); index <= at.lastIndex(); index++) {
+                LogEntry entry = cursor.next();
+                if (entry.type() == EntryType.RECORDS) {
+                    writer.addVerbatim(PartitionLog.batchOf(entry), cursor.wasAborted(), true);
+                } else {
+                    writer.addVerbatim(entry);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.CompactedTopic.TABLE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.Freshness;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.ReadSpec.From.Offset;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.bucket.PackCache;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("Many small packs in the archive")
+@Tag("tables")
+class JoinedPacksTest {
+    private static final TopicSettings TIERED = TopicSettings.DEFAULT
+            .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
+            .with(TopicSetting.LOCAL_RETENTION_MS, 0L)
+            .with(TopicSetting.SEGMENT_MS, 1_000L);
+
+    private ArchivedCluster archived;
+    private VirtualCluster cluster;
+    private KeyedTopic topic;
+    private final List<String> committed = new ArrayList<>();
+
+    /** One more pack will begin a join. The first has an aborted record. */
+    private void fill(int nodes) {
+        archived = new ArchivedCluster(nodes);
+        cluster = archived.cluster;
+        topic = new KeyedTopic(cluster, TIERED);
+        TransactionalWriter writer = new TransactionalWriter(cluster, "writer");
+        writer.write(TABLE, "a=aborted");
+        writer.abort();
+        while (held().packs().size() < Manifest.JOINED_FROM_PACKS - 1) {
+            addPack();
+        }
+    }
+
+    private void addPack() {
+        String record = "k=" + committed.size();
+        committed.add(record);
+        long offset = topic.write(record).baseOffset;
+        topic.files.await("a pack", () -> held().floor() > offset);
+    }
+
+    private Manifest held() {
+        return topic.files.base(topic.files.leader()).manifest();
+    }
+
+    private List<String> keys() {
+        BucketShelf shelf = archived.log(topic.files.groupId).shelf();
+        return held().packs().stream()
+                .map(pack -> shelf.keyOfPack(pack.location().orElseThrow()))
+                .toList();
+    }
+
+    private void assertRecords() {
+        Freshness freshness = Freshness.of(ReadConsistency.LEADER).withCommitted(true);
+        ReadSpec spec = new ReadSpec(new Offset(0), OptionalLong.empty(), 0, false, freshness);
+        assertEquals(committed, TransactionalWriter.textsOf(cluster.read(topic.files.leader(), TABLE, spec)));
+        assertEquals(
+                cluster.read(topic.files.leader(), TABLE, VirtualCluster.from(0)).entries,
+                archived.batches(topic.files.groupId, archived.awaitReceipt()));
+    }
+
+    @Test
+    @DisplayName("become one with the same batches and outcomes, and go once no member names them")
+    void joined() {
+        fill(3);
+        List<String> parts = keys();
+        VirtualNode absent = topic.files.follower();
+        absent.kill();
+
+        addPack();
+
+        topic.files.await("the join", () -> held().packs().size() == 1);
+        cluster.run(ArchivedCluster.KEEP_MILLIS + 20_000);
+        assertTrue(archived.bucket.objects.keySet().containsAll(parts));
+        absent.start();
+        topic.files.await("the parts to go", () -> parts.stream().noneMatch(archived.bucket.objects::containsKey));
+        topic.files.leader().kill();
+        addPack();
+        assertRecords();
+        assertEquals(List.of(), archived.faults());
+    }
+
+    @Test
+    @DisplayName("stay if the bucket damages the joined pack, and are joined later")
+    void damagedResult() {
+        fill(1);
+        List<String> parts = keys();
+        List<String> spoilt = new ArrayList<>();
+        archived.bucket.onPut = (key, bytes) -> {
+            if (key.matches(".*\\.1-\\d+\\.pack")) {
+                bytes[bytes.length - 9] ^= 1;
+                spoilt.add(key);
+            }
+        };
+
+        addPack();
+        cluster.run(10_000);
+
+        assertEquals(1, spoilt.size());
+        assertFalse(archived.bucket.objects.containsKey(spoilt.get(0)));
+        assertTrue(keys().containsAll(parts));
+        archived.bucket.onPut = (key, bytes) -> {};
+        topic.files.await("the join", () -> held().packs().size() == 1);
+        assertRecords();
+    }
+
+    @Test
+    @DisplayName("mend the joined pack if a reader misses it")
+    void lostResult() {
+        fill(1);
+        addPack();
+        topic.files.await("the join", () -> held().packs().size() == 1);
+        String key = keys().get(0);
+
+        byte[] lost = archived.bucket.objects.remove(key);
+        cluster.read(cluster.node(1), TABLE, VirtualCluster.from(0));
+
+        topic.files.await("the mended pack", () -> Arrays.equals(lost, archived.bucket.objects.get(key)));
+        cluster.run(PackCache.PAUSE_MILLIS);
+        assertRecords();
+    }
+}

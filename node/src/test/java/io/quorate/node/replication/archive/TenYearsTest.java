@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.archive;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.base.StepName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Generates the rows of the packs, and joins them as a leader does. {@code JoinedPacksTest} has the real objects. */
+@DisplayName("The archive of a partition, over ten years,")
+@Tag("tables")
+class TenYearsTest {
+    private static final long PACK_BYTES = 128 << 20;
+    private static final long YEAR = TimeUnit.DAYS.toMillis(365);
+    private static final long WEEK = TimeUnit.DAYS.toMillis(7);
+
+    private final List<Pack> packs = new ArrayList<>();
+    private final Random random = new Random(1);
+    private JoinRule rule = JoinRule.of(TopicSettings.DEFAULT, PACK_BYTES);
+    private long millis;
+    private long segments;
+    private long dataBytes;
+    private long copiedBytes;
+    private long copiedPacks;
+
+    /** Each segment has one offset and one index. */
+    private static Pack row(long from, long to, long bytes, long fromMillis, long toMillis) {
+        StepName step = new StepName(1, from, to);
+        return new Pack(
+                step,
+                0,
+                from,
+                to,
+                bytes,
+                1,
+                true,
+                to - from,
+                0,
+                0,
+                0,
+                0,
+                Pack.NO_OFFSET,
+                Pack.NO_OFFSET,
+                fromMillis,
+                toMillis,
+                toMillis,
+                Optional.of(new Location(1, step, from + 1, to)));
+    }
+
+    private void seal(long bytes, long segmentMillis) {
+        packs.add(row(segments, segments + 1, bytes, millis, millis + segmentMillis - 1));
+        segments++;
+        millis += segmentMillis;
+        dataBytes += bytes;
+    }
+
+    /** @param newest how many packs the rule sees; all of them after each segment would take minutes */
+    private void join(int newest) {
+        List<Pack> seen = packs.subList(Math.max(0, packs.size() - newest), packs.size());
+        for (List<Pack> parts = rule.choose(seen, any -> true);
+                !parts.isEmpty();
+                parts = rule.choose(seen, any -> true)) {
+            Pack first = parts.get(0);
+            Pack last = parts.get(parts.size() - 1);
+            long bytes = parts.stream().mapToLong(Pack::batchBytes).sum();
+            assertTrue(parts.size() <= 64
+                    && bytes <= PACK_BYTES / 2
+                    && last.maxAppendMillis() - first.minAppendMillis() <= WEEK);
+            copiedBytes += bytes;
+            copiedPacks += parts.size();
+            parts.clear();
+            parts.add(
+                    row(first.baseOffset(), last.nextOffset(), bytes, first.minAppendMillis(), last.maxAppendMillis()));
+        }
+    }
+
+    /** A start reads the manifest and keeps its rows, and a new leader lists two objects for each. */
+    private void assertProportional() {
+        long rows = 80 + millis / WEEK * 5 / 4 + dataBytes / (PACK_BYTES / 4);
+        Manifest manifest = Manifest.NONE.withPacks(packs, segments);
+        assertTrue(packs.size() <= rows && manifest.encode().size() <= 200 * rows, packs.size() + " packs");
+        assertFalse(manifest.isFull());
+        assertEquals(segments, packs.stream().mapToLong(Pack::records).sum());
+        assertTrue(copiedBytes <= 4 * dataBytes, copiedBytes + " bytes copied for " + dataBytes);
+        assertTrue(copiedPacks <= 1.2 * segments, copiedPacks + " packs read for " + segments);
+    }
+
+    @ParameterizedTest(name = "{0} bytes a second, and a segment each {1} minutes")
+    @CsvSource({"1, 1440", "2, 213", "10, 10", "3000, 60"})
+    @DisplayName("has rows, objects and requests in proportion to its data and weeks:")
+    void proportional(long bytesPerSecond, long minutes) {
+        for (int year = 1; year <= 10; year++) {
+            while (millis < year * YEAR) {
+                seal(100 + (long) (random.nextExponential() * bytesPerSecond * 60 * minutes), 60_000 * minutes);
+                join(70);
+            }
+            join(packs.size());
+            assertProportional();
+        }
+        System.out.printf(
+                "%d segments of %d bytes: %d packs; %d bytes copied%n", segments, dataBytes, packs.size(), copiedBytes);
+    }
+
+    @Test
+    @DisplayName("gets room again if it is full of small packs")
+    void backlog() {
+        while (packs.size() < Manifest.MAX_PACKS) {
+            seal(1_000, 600_000);
+        }
+
+        join(packs.size());
+
+        assertProportional();
+    }
+
+    @Test
+    @DisplayName("copies nothing of a busy partition, and keeps its packs an eighth of a retention")
+    void limits() {
+        while (segments < 1_000) {
+            seal(PACK_BYTES, 134_000);
+        }
+        join(packs.size());
+        assertEquals(0, copiedBytes);
+
+        for (TopicSetting<Long> retention : List.of(TopicSetting.RETENTION_MS, TopicSetting.RETENTION_BYTES)) {
+            rule = JoinRule.of(TopicSettings.DEFAULT.with(retention, 80_000L), PACK_BYTES);
+            packs.clear();
+            while (packs.size() < 100) {
+                seal(1_000, 1_000);
+            }
+            join(packs.size());
+            assertEquals(10, packs.stream().mapToLong(Pack::records).max().orElseThrow());
+        }
+    }
+}
