@@ -9,8 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TransactionApi;
 import io.quorate.node.replication.partition.ProducerTable;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,6 +77,35 @@ class ForgottenProducerTest {
 
         assertTrue(writer.send(orders, true, writer.batch(0, "a=1")).duplicate);
         assertEquals(Reason.UNKNOWN_PRODUCER, retry(FIRST, began).refusal.reason());
+    }
+
+    @Test
+    @DisplayName(
+            "a quiet producer's next transaction goes on at its sequence, and takes neither a late batch nor a gap")
+    void quietProducer() {
+        TransactionalWriter writer = new TransactionalWriter(cluster, "teller");
+        writer.write(orders, "a=0");
+        writer.write(orders, "a=1");
+        // The classic protocol keeps the epoch, and so the sequence.
+        TransactionApi.Connection fresh = new TransactionApi.Connection(1, (cluster.nowMillis() + 1) * 1_000_000);
+        writer.<ProducerEpoch>ask((api, answer) -> api.endClassic(writer.name, writer.producer, true, fresh, answer))
+                .value();
+        append(FIRST, ProducerTable.MAX_PRODUCERS + 1);
+
+        assertEquals(
+                Reason.UNKNOWN_PRODUCER,
+                writer.send(orders, true, writer.batch(1, "a=1")).refusal.reason());
+        assertEquals(
+                Reason.UNKNOWN_PRODUCER,
+                writer.send(orders, true, writer.batch(3, "a=3")).refusal.reason());
+        writer.write(orders, "a=2");
+
+        assertTrue(writer.send(orders, true, writer.batch(2, "a=2")).duplicate);
+        assertEquals(
+                Reason.OUT_OF_SEQUENCE,
+                writer.send(orders, true, writer.batch(1, "a=1")).refusal.reason());
+        writer.write(orders, "a=3");
+        writer.commit();
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.api.TransactionApi;
 import io.quorate.node.api.TransactionRef;
 import io.quorate.node.replication.partition.ProducerTable;
 import io.quorate.raft.Prng;
@@ -35,10 +36,11 @@ public final class ProducerCrowd {
     private static final int AT_ONCE = 50;
     private static final int WAVES = (ProducerTable.MAX_PRODUCERS + 1_500) / AT_ONCE;
 
-    /** A producer's only batch. */
+    /** A batch of one record. */
     private final class Sent implements AppendListener {
         final ProducerEpoch producer;
         final Optional<TransactionRef> transaction;
+        long sequence;
         long offset = -1;
         boolean isAnswered;
         Optional<Refusal> refusal = Optional.empty();
@@ -46,6 +48,13 @@ public final class ProducerCrowd {
         Sent(ProducerEpoch producer, Optional<TransactionRef> transaction) {
             this.producer = producer;
             this.transaction = transaction;
+        }
+
+        /** A batch of the same producer. */
+        Sent with(long otherSequence) {
+            Sent other = new Sent(producer, transaction);
+            other.sequence = otherSequence;
+            return other;
         }
 
         /** Kafka's producers cannot say since when they have tried. */
@@ -59,7 +68,9 @@ public final class ProducerCrowd {
                     .orElseGet(() -> api.openAppend(PARTITION, OptionalLong.empty()))
                     .ifOkOrElse(
                             target -> target.append(
-                                    Payload.wrap(batch.build(producer.id(), producer.epoch(), 0)), triedSince, this),
+                                    Payload.wrap(batch.build(producer.id(), producer.epoch(), sequence)),
+                                    triedSince,
+                                    this),
                             this::onRefused);
         }
 
@@ -109,6 +120,7 @@ public final class ProducerCrowd {
                     .flatMap(registry -> registry.topic(PARTITION.topic()))
                     .isPresent();
         });
+        Sent quiet = commitAndRest();
         for (int wave = 0; wave < WAVES; wave++) {
             if (wave < 10 && cluster.oneIn(2)) {
                 store(List.of(inTransaction("teller-" + wave)));
@@ -132,7 +144,48 @@ public final class ProducerCrowd {
                     "a retry in a transaction is not recognised: %s",
                     batch.refusal);
         }
+        resume(quiet);
         return sent.size();
+    }
+
+    /** Commits two batches in the classic protocol, which keeps the epoch and the sequence. Returns the second. */
+    private Sent commitAndRest() {
+        Sent first = inTransaction("quiet");
+        Sent second = first.with(1);
+        store(List.of(first));
+        store(List.of(second));
+        List<ProducerEpoch> answers = new ArrayList<>();
+        cluster.await("a commit", () -> {
+            cluster.nodes.forEach(node -> node.sources()
+                    .ifPresent(sources -> node.onLoop(runtime -> {
+                        TransactionApi.Connection fresh = new TransactionApi.Connection(
+                                1, sources.replicas().context().loop().clock().nanoTime());
+                        runtime.api()
+                                .transactions()
+                                .ifOkOrElse(
+                                        ids -> ids.endClassic(
+                                                "quiet",
+                                                first.producer,
+                                                true,
+                                                fresh,
+                                                answer -> answer.ifOkOrElse(answers::add, later -> {})),
+                                        later -> {});
+                    })));
+            return !answers.isEmpty();
+        });
+        // A retry among the others would open its next transaction.
+        sent.clear();
+        return second;
+    }
+
+    /** The next transaction of a forgotten producer takes neither a late copy, nor a batch that has overtaken another. */
+    private void resume(Sent last) {
+        Sent early = last.with(last.sequence + 2);
+        send(List.of(last));
+        send(List.of(early));
+        Violation.require(
+                !doubled && early.offset < 0, Invariant.EXACTLY_ONCE, "%s goes on at a wrong sequence", last.producer);
+        store(List.of(last.with(last.sequence + 1)));
     }
 
     private Sent inTransaction(String name) {

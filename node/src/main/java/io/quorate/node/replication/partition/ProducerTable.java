@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A recovery may keep batches that were never committed. Their producer may have been told so, and may have given
  * their sequences to other records. So a batch in the <i>doubted</i> offsets is not taken for the original of a retry.
  *
+ * <p>Kafka's classic producers keep their sequence from one transaction to the next. So the table notes the next sequence of a
+ * transactional producer that it forgets, and takes exactly that. Any other could be a late copy, or leave a gap. These notes are in
+ * no snapshot and change no applied entry: a leader that lacks one only refuses.
+ *
  * <p>Only a {@link View} is thread-safe. Taking one visits the producers but not their ranges (10,000 in 0.1 ms). A
  * producer that is in a view is copied before its next change.
  */
@@ -52,6 +56,8 @@ public final class ProducerTable {
         final int views;
 
         int epoch;
+        /** Whether its last batch was part of a transaction; false after a restore. */
+        boolean transacts;
         /** Triples of first sequence, count and base offset, oldest first. */
         long[] ranges;
 
@@ -116,6 +122,8 @@ public final class ProducerTable {
         }
     }
 
+    private record Next(int epoch, long sequence) {}
+
     private final int maxProducers;
     private final int maxRanges;
     /** The producer that appended least recently comes first. */
@@ -123,6 +131,9 @@ public final class ProducerTable {
 
     /** In the same order, and with the same limit. No id is in both maps. */
     private final Map<Long, Producer> keys = new LinkedHashMap<>();
+
+    /** The notes of forgotten producers, in the same order and with the same limit. */
+    private final Map<Long, Next> forgotten = new LinkedHashMap<>();
 
     /** The last of one of the maps. Most batches come from it, and then need no look-up. */
     private @Nullable Producer latest;
@@ -227,6 +238,7 @@ public final class ProducerTable {
     void clear() {
         producers.clear();
         keys.clear();
+        forgotten.clear();
         doubt = Doubt.NONE;
         latest = null;
     }
@@ -261,7 +273,9 @@ public final class ProducerTable {
         }
         Producer producer = find(header.producerId());
         if (producer == null) {
-            return header.baseSequence() == 0 ? ProducerVerdict.New.INSTANCE : new ProducerVerdict.UnknownProducer();
+            return header.baseSequence() == 0 || resumes(header)
+                    ? ProducerVerdict.New.INSTANCE
+                    : new ProducerVerdict.UnknownProducer();
         }
         if (header.producerEpoch() != producer.epoch) {
             return checkEpoch(header, producer.epoch);
@@ -291,6 +305,10 @@ public final class ProducerTable {
             }
         }
         throw new IllegalStateException("sequence " + first + " is inside the window, but in none of its ranges");
+    }
+
+    private boolean resumes(BatchHeader header) {
+        return new Next(header.producerEpoch(), header.baseSequence()).equals(forgotten.get(header.producerId()));
     }
 
     /**
@@ -347,6 +365,7 @@ public final class ProducerTable {
             producer.epoch = header.producerEpoch();
             producer.size = 0;
         }
+        producer.transacts = isInTransaction.test(producer.id);
         long first = isKey ? 0 : header.widenedNear(producer.nextSequence()).baseSequence();
         producer.add(first, header.recordCount(), baseOffset, maxRangesOf(producer.isKey));
     }
@@ -357,13 +376,17 @@ public final class ProducerTable {
         Map<Long, Producer> table = (known == null ? isKey : known.isKey) ? keys : producers;
         Producer producer = table.remove(header.producerId());
         if (producer == null) {
+            forgotten.remove(header.producerId());
             if (table.size() == maxProducers) {
                 Iterator<Producer> leastRecent = table.values().iterator();
                 int spared = 0;
-                while (isInTransaction.test(leastRecent.next().id) && !isKey && spared < maxSpared()) {
+                Producer oldest = leastRecent.next();
+                while (isInTransaction.test(oldest.id) && !isKey && spared < maxSpared()) {
                     spared++;
+                    oldest = leastRecent.next();
                 }
                 leastRecent.remove();
+                noteForgotten(oldest);
             }
             producer = new Producer(header.producerId(), isKey, views, header.producerEpoch());
         } else if (producer.views != views) {
@@ -372,5 +395,15 @@ public final class ProducerTable {
         table.put(header.producerId(), producer);
         latest = producer;
         return producer;
+    }
+
+    private void noteForgotten(Producer producer) {
+        // Without its predecessor, a far sequence could be widened wrongly, or be taken for a key.
+        if (producer.transacts && !producer.isKey && producer.nextSequence() < FAR_SEQUENCE) {
+            if (forgotten.size() == maxProducers) {
+                forgotten.remove(forgotten.keySet().iterator().next());
+            }
+            forgotten.put(producer.id, new Next(producer.epoch, producer.nextSequence()));
+        }
     }
 }
