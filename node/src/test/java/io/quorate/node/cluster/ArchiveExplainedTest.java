@@ -8,15 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.NodeEvent;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.diagnosis.ArchiveDiagnosis;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.CompactionDiagnosis;
+import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.cluster.restore.ClusterRestore;
 import io.quorate.node.cluster.restore.RestorePoint;
@@ -25,10 +28,14 @@ import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.testing.MemoryBucket;
 import io.quorate.v1.ClusterStatus;
+import io.quorate.v1.DescribeClusterResponse;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +84,33 @@ class ArchiveExplainedTest {
 
     private static void assertHas(String part, String text) {
         assertTrue(text.contains(part), text);
+    }
+
+    @Test
+    @DisplayName("names the open transaction that keeps a tiered topic's records on the disks")
+    void openTransaction() {
+        TopicPartition readings = cluster.topic("readings");
+        cluster.alter(
+                        "readings",
+                        TopicSettings.Change.NONE
+                                .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
+                                .with(TopicSetting.TIERING, "on"),
+                        0)
+                .value();
+        new TransactionalWriter(cluster, "job").write(readings, "a=1");
+        cluster.run(6_000);
+
+        Map<Integer, DescribeClusterResponse> views = new TreeMap<>();
+        cluster.running()
+                .forEach(node -> views.put(
+                        node.id().value(), ViewCodec.toProto(node.api().view(), "1", "")));
+        List<Finding> found = TopicDiagnosis.of(new Evidence(views, Map.of()), "readings", OptionalInt.of(0))
+                .get(0)
+                .findings();
+
+        assertHas(
+                "holds back committed readers and tiering into the archive at offset 0",
+                textOf(Cause.TRANSACTION_OPEN, found).orElseThrow());
     }
 
     @Test

@@ -87,8 +87,7 @@ final class Diagnosis {
         group.replicas().forEach(new ReplicaDiagnosis(partition, findings)::addReplica);
         PendingReplicas.add(evidence.cluster(), group, placement, findings);
         evidence.topic(group.topic()).ifPresent(topic -> {
-            TransactionDiagnosis.add(
-                    partition, CompactionDiagnosis.settingsOf(topic).isCompacted(), findings);
+            TransactionDiagnosis.add(partition, CompactionDiagnosis.settingsOf(topic), findings);
             CompactionDiagnosis.add(topic, partition, findings);
             if (topic.hasFullNamespace()) {
                 addFullNamespace(topic.getFullNamespace());

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.diagnosis;
 
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.TransactionApi;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Finding.Severity;
@@ -12,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Names the open transaction that holds back the committed readers of a partition, and its compaction. */
+/** Names the open transaction that holds back the committed readers of a partition, its compaction and its tiering. */
 public final class TransactionDiagnosis {
     /** A busy producer nearly always has a younger transaction open. */
     static final long NOTE_MILLIS = 5_000;
@@ -41,13 +42,14 @@ public final class TransactionDiagnosis {
     }
 
     /** Adds the finding about one partition, if there is one. */
-    static void add(PartitionEvidence partition, boolean isCompacted, Findings findings) {
+    static void add(PartitionEvidence partition, TopicSettings settings, Findings findings) {
         Evidence evidence = partition.evidence();
         holding(evidence, partition.group().topic(), partition.group().partition())
                 .ifPresent(oldest -> findings.add(finding(
                         evidence,
                         oldest,
-                        "committed readers" + (isCompacted ? " and compaction" : "") + " at offset "
+                        "committed readers" + (settings.isCompacted() ? " and compaction" : "")
+                                + (settings.isTiered() ? " and tiering into the archive" : "") + " at offset "
                                 + oldest.getStableOffset(),
                         List.of(
                                 "it came to this partition at " + CompactionDiagnosis.time(oldest.getBeganMs()),
