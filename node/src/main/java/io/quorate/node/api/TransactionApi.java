@@ -27,6 +27,9 @@ public interface TransactionApi {
     int MAX_NAME_BYTES = 512;
     long MAX_TIMEOUT_MILLIS = 24 * 3_600_000;
 
+    /** A namespace at its limit forgets no name that was used within this time. Busy producers would fence each other. */
+    long MIN_REST_MILLIS = 10_000;
+
     /**
      * The connection of a producer of Kafka's classic protocol.
      *

@@ -177,6 +177,9 @@ public enum Feature {
      */
     CHECKED_ARCHIVE(4),
 
+    /** Coordinators ask each other to forget finished transactional ids of a namespace that is at its limit. */
+    ROOM_FOR_IDS(4),
+
     /** A node lists its consumer groups in pages. Peers ask for pages before this is on: an older node sends all groups. */
     PAGES_OF_GROUPS(4);
 

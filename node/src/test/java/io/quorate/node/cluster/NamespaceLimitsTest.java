@@ -77,7 +77,7 @@ class NamespaceLimitsTest {
         cluster.run(SETTLE_MILLIS);
     }
 
-    private static Namespace.Edit shop(Map<Limit, Long> limits) {
+    static Namespace.Edit shop(Map<Limit, Long> limits) {
         return new Namespace.Edit(
                 "shop.",
                 limits,
@@ -179,7 +179,7 @@ class NamespaceLimitsTest {
     }
 
     @Test
-    @DisplayName("at its limit of transactional ids gets no new one, and goes on with those that it has")
+    @DisplayName("at its limit of transactional ids gets no new one while all are in use, and goes on with those")
     void transactionalIds() {
         start(1, Capacity.LARGE);
         change(new AccessChange.CreateNamespace(shop(Map.of(Limit.TRANSACTIONAL_IDS, 2L))));
@@ -201,6 +201,44 @@ class NamespaceLimitsTest {
         assertEquals("transactional_ids", third.refusal().metadata().get("limit"));
         assertFalse(first.init("", 1_000, Optional.empty()).isRefused());
         assertEquals(2, usage().get(Limit.TRANSACTIONAL_IDS));
+    }
+
+    @Test
+    @DisplayName("at its limit of transactional ids forgets those of the job with the most, at any coordinator")
+    void idForEachCheckpoint() {
+        start(1, Capacity.LARGE);
+        change(new AccessChange.CreateNamespace(shop(Map.of(Limit.TRANSACTIONAL_IDS, 6L))));
+        TopicPartition totals = cluster.topic("shop.totals");
+        TransactionalWriter stranger = new TransactionalWriter(cluster, "shopping-1");
+        TransactionalWriter quiet = new TransactionalWriter(cluster, "shop.billing");
+        TransactionalWriter open = new TransactionalWriter(cluster, "shop.sink-0");
+        open.write(totals, "a=open");
+
+        for (int checkpoint = 1; checkpoint <= 16; checkpoint++) {
+            TransactionalWriter sink = new TransactionalWriter(cluster, "shop.sink-" + checkpoint);
+            sink.write(totals, "a=" + checkpoint);
+            sink.commit();
+            assertEquals(Math.min(6, checkpoint + 2), usage().get(Limit.TRANSACTIONAL_IDS));
+        }
+
+        for (TransactionalWriter spared : List.of(stranger, quiet, open)) {
+            spared.write(totals, "a=last");
+            spared.commit();
+        }
+    }
+
+    @Test
+    @DisplayName("above a lowered limit of transactional ids forgets none until a new one needs the room")
+    void loweredIds() {
+        start(1, Capacity.LARGE);
+        IntStream.range(0, 12).forEach(number -> new TransactionalWriter(cluster, "shop.sink-" + number));
+        change(new AccessChange.CreateNamespace(shop(Map.of(Limit.TRANSACTIONAL_IDS, 3L))));
+        cluster.run(15_000);
+        assertEquals(12, usage().get(Limit.TRANSACTIONAL_IDS));
+
+        new TransactionalWriter(cluster, "shop.billing");
+
+        assertEquals(3, usage().get(Limit.TRANSACTIONAL_IDS));
     }
 
     /** Returns the number of the first batch that is refused. */

@@ -9,6 +9,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.api.TransactionApi;
 import io.quorate.node.api.TransactionSettings;
 import io.quorate.node.cluster.coordinator.GroupSettings;
 import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
@@ -81,6 +82,9 @@ public final class GreedyTeam {
     private final Set<Limit> refused = EnumSet.noneOf(Limit.class);
     private final Map<List<Long>, Payload> snapshots = new LinkedHashMap<>();
     private long names;
+    /** When the greedy team began. */
+    private long beganMillis;
+
     private long sent;
     private long served;
 
@@ -143,6 +147,7 @@ public final class GreedyTeam {
     private Figures run() {
         cluster.nodes.forEach(UncheckedNode::start);
         found();
+        beganMillis = cluster.time.nowMillis();
         cluster.await("the limit of bytes", () -> {
             work(4);
             return refused.contains(Limit.STORED_BYTES);
@@ -155,7 +160,11 @@ public final class GreedyTeam {
         limits.keySet().forEach(limit -> stopped.put(limit, sum(limit)));
         work(20);
         stopped.forEach((limit, amount) -> Violation.require(
-                sum(limit) == amount, Invariant.WITHIN_ITS_LIMITS, "%s grow beyond %s", limit, amount));
+                sum(limit) == amount || mayBeForgotten(limit),
+                Invariant.WITHIN_ITS_LIMITS,
+                "%s grow beyond %s",
+                limit,
+                amount));
         cluster.await("all answers to the modest team", () -> served == sent);
         Figures figures = new Figures(overshoot, served);
 
@@ -251,11 +260,17 @@ public final class GreedyTeam {
         long held = ++taken(kind)[place];
         // Without a limit, new transactional ids push out the team's older ones.
         long most = limits.getOrDefault(kind, kind == Limit.GROUPS ? TABLE * 3 / 4 : Long.MAX_VALUE);
-        if (kind != Limit.STORED_BYTES && held > most) {
+        if (kind != Limit.STORED_BYTES && held > most && !mayBeForgotten(kind)) {
             fail(
                     Invariant.WITHIN_ITS_LIMITS,
                     "the greedy team has " + held + " " + kind.label() + " in one place, and may have " + most);
         }
+    }
+
+    /** Once the first transactional ids have rested, new ones take their places. */
+    private boolean mayBeForgotten(Limit kind) {
+        return kind == Limit.TRANSACTIONAL_IDS
+                && cluster.time.nowMillis() - beganMillis >= TransactionApi.MIN_REST_MILLIS;
     }
 
     /** Sends a request of the modest team again and again, until a node serves it. */

@@ -32,7 +32,8 @@ public enum Limit {
 
     /** Refuses growth where the amount in the whole cluster is not known exactly. */
     Refusal noRoom(String prefix, long more, long most) {
-        String cure = this == TRANSACTIONAL_IDS ? "reuse its ids, since unused ones stay for days" : "delete groups";
+        String cure =
+                this == TRANSACTIONAL_IDS ? "reuse its ids, or wait until one is finished and unused" : "delete groups";
         return Refusal.of(
                         Refusal.Reason.LIMIT_REACHED,
                         "namespace \"" + prefix + "\" has no room for " + more + " more within its limit of " + most

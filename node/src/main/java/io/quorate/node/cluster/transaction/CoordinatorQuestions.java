@@ -117,11 +117,14 @@ final class CoordinatorQuestions implements TransactionCoordinators {
     // ---- answers
 
     void answer(CoordinatorQuestion question, Consumer<Result<CoordinatorAnswer>> answer) {
-        if (runtime.partitions() == 0 || question.getList().getPartition() >= runtime.partitions()) {
+        int named = question.hasSpare()
+                ? question.getSpare().getPartition()
+                : question.getList().getPartition();
+        if (runtime.partitions() == 0 || named >= runtime.partitions()) {
             answer.accept(Attempts.later("the node has not heard of " + TransactionApi.TOPIC + " yet"));
             return;
         }
-        int partition = question.hasList() ? question.getList().getPartition() : runtime.homeOf(question.getName());
+        int partition = question.hasList() || question.hasSpare() ? named : runtime.homeOf(question.getName());
         runtime.coordinator(partition).orRefuse(answer, coordinator -> answer(coordinator, question, answer));
     }
 
@@ -142,6 +145,8 @@ final class CoordinatorQuestions implements TransactionCoordinators {
                         TransactionOutcome.TRANSACTION_OUTCOME_ABORTED_BY_OPERATOR,
                         into(reply::addIds, answer));
             case LIST -> coordinator.list(name, question.getList().getOnlyUnfinished(), answer);
+            case SPARE -> coordinator.spare(name, answer);
+            case FORGET -> coordinator.forget(name, question.getForget(), into(done -> reply, answer));
             case QUESTION_NOT_SET ->
                 answer.accept(new Result.Refused<>(Refusal.of(
                         Refusal.Reason.FEATURE_NOT_ENABLED, "the coordinator's release does not know this question")));

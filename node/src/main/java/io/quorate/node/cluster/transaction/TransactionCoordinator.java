@@ -233,6 +233,26 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
                         .build();
     }
 
+    /** Answers with the number of a namespace's names, and with the best ones to forget. */
+    void spare(String prefix, Consumer<Result<CoordinatorAnswer>> answer) {
+        read(
+                () -> {
+                    List<TransactionalId> own = machine.after(prefix).stream()
+                            .takeWhile(id -> id.getName().startsWith(prefix))
+                            .toList();
+                    return new Result.Ok<>(CoordinatorAnswer.newBuilder()
+                            .setNumber(machine.names().of(prefix))
+                            .addAllIds(Eviction.choose(own, RoomForIds.OFFERED))
+                            .build());
+                },
+                answer);
+    }
+
+    /** Has no effect if the name was used after this index. */
+    void forget(String name, long usedIndex, Consumer<Result<TransactionalId>> answer) {
+        log.submit(command(name).setExpire(usedIndex).build(), answer);
+    }
+
     /** Aborts a transaction without its producer. A repeat gets the same answer. */
     void abort(String name, long number, TransactionOutcome cause, Consumer<Result<TransactionalId>> answer) {
         TransactionCommand.Builder decide = command(name).setFreshId(freshId());

@@ -56,6 +56,7 @@ public final class Transactions implements TransactionApi {
     private final Supplier<StagedOffsets> offsets;
     private final CoordinatorRuntime<TransactionCoordinator> runtime;
     private final CoordinatorQuestions coordinators;
+    private final RoomForIds room;
 
     /** @param address where clients reach this node */
     public Transactions(
@@ -82,6 +83,7 @@ public final class Transactions implements TransactionApi {
                 questions,
                 namespaces);
         coordinators = new CoordinatorQuestions(settings, runtime, leaders);
+        room = new RoomForIds(node, namespaces, runtime::partitions, coordinators);
         replicas.askAboutTransactions(coordinators);
     }
 
@@ -128,7 +130,10 @@ public final class Transactions implements TransactionApi {
                 done -> runtime.find(
                         name,
                         Optional::empty,
-                        found -> found.orRefuse(done, coordinator -> coordinator.init(name, init.build(), done))));
+                        found -> found.orRefuse(
+                                done,
+                                coordinator -> coordinator.init(
+                                        name, init.build(), result -> room.afterInit(name, result, done)))));
     }
 
     @Override

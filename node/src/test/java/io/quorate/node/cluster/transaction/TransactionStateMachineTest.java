@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.CoordinatorQuestion;
 import io.quorate.internal.v1.TransactionCommand;
 import io.quorate.internal.v1.TransactionCommands;
 import io.quorate.internal.v1.TransactionalId;
@@ -194,6 +195,17 @@ class TransactionStateMachineTest {
                                 .parseHex(
                                         "0a3a0a01741201751a04080710012202080728e0d403380540e8074a100a0408071001100518e80720012a0105520d0a020807100218e80720013001")),
                 machine.freeze().encode());
+    }
+
+    @Test
+    @DisplayName("is asked to make room with the bytes of feature level 4")
+    void questionsForRoom() {
+        CoordinatorQuestion.Builder spare = CoordinatorQuestions.about("a.");
+        spare.getSpareBuilder().setPartition(3);
+        CoordinatorQuestion.Builder forget = CoordinatorQuestions.about("a.b").setForget(9);
+
+        assertEquals("0a02612e3a020803", HexFormat.of().formatHex(spare.build().toByteArray()));
+        assertEquals("0a03612e624009", HexFormat.of().formatHex(forget.build().toByteArray()));
     }
 
     @Test
