@@ -67,13 +67,17 @@ final class VirtualCluster {
     private final SortedMap<NodeId, VirtualNode> nodes = new TreeMap<>();
     private final SortedMap<NodeId, String> addresses = new TreeMap<>();
     private final RaftConfig raft;
-    private final DiskLimits disk;
     private final ScrubSettings scrub;
     private final long maxTailBytes;
     private final Set<Serving> recovered = new HashSet<>();
 
     /** Takes effect with {@link #configure}. */
     String clusterId = "test";
+
+    // So do these.
+    DiskLimits disk;
+    LogStoreConfig logStore = LOG_STORE;
+    int housekeepingMillis = HOUSEKEEPING_MILLIS;
 
     private record Serving(VirtualNode node, TopicPartition partition, long generation) {}
 
@@ -114,9 +118,9 @@ final class VirtualCluster {
                         "client-" + id.value() + ":74",
                         TICK_MILLIS,
                         raft,
-                        LOG_STORE,
+                        logStore,
                         disk,
-                        HOUSEKEEPING_MILLIS,
+                        housekeepingMillis,
                         MAX_BATCH_BYTES,
                         MAX_INFLIGHT_BYTES,
                         maxTailBytes,

@@ -17,6 +17,7 @@ import io.quorate.node.cluster.namespace.NamespaceCodec;
 import io.quorate.node.cluster.namespace.NamespaceTable;
 import io.quorate.node.cluster.namespace.PrefixCounts;
 import io.quorate.node.cluster.report.Slices;
+import io.quorate.node.replication.disk.Shortage;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.LocalReplicas;
 import io.quorate.node.replication.hosting.ReplicaFacts;
@@ -71,6 +72,9 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
     private final Set<Long> changed = new TreeSet<>();
     private final Map<String, Long> appended = new LinkedHashMap<>();
 
+    /** By prefix; counted on demand, and forgotten at each tick. */
+    private final Map<String, Integer> replicaCounts = new TreeMap<>();
+
     private long ticks;
     /** The number of the last report that no longer holds back the next. */
     private long finished;
@@ -118,6 +122,23 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
         return Optional.empty();
     }
 
+    @Override
+    public Optional<Shortage> shortageOf(GroupName partition) {
+        return table().of(partition.topic())
+                .filter(row -> row.limit(Limit.STORED_BYTES) > 0)
+                .flatMap(row -> Shortage.within(
+                        row.limit(Limit.STORED_BYTES),
+                        totalsOf(row.prefix()).getOrDefault(Limit.STORED_BYTES, 0L),
+                        () -> replicaCounts.computeIfAbsent(row.prefix(), this::countReplicas)));
+    }
+
+    private int countReplicas(String prefix) {
+        return metadata.registry().topics().subMap(prefix, prefix + Character.MAX_VALUE).values().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .mapToInt(partition -> partition.replicas().size())
+                .sum();
+    }
+
     private static Refusal full(String prefix, long stored, long most) {
         return Refusal.of(
                         Refusal.Reason.DISK_FULL,
@@ -146,6 +167,7 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
     }
 
     public void tick() {
+        replicaCounts.clear();
         totals.keySet().removeIf(prefix -> !table().prefixOf(prefix).equals(prefix));
         coordinators.values().removeIf(counts -> counts.get().isEmpty());
         if (ticks++ % (1 + reports.count() / REPLICAS_PER_TICK) == 0) {
@@ -198,9 +220,9 @@ public final class UsageMeter implements ByteLimits, NamespaceLink {
         if (reports.facts(groupId).filter(ReplicaFacts::isReadyLeader).isEmpty()) {
             return;
         }
-        reports.log(groupId).ifPresent(log -> log.bytes()
+        reports.chargedBytes(groupId)
                 .ifPresent(bytes ->
-                        report.addLogs(LogUsage.newBuilder().setGroupId(groupId).setBytes(bytes))));
+                        report.addLogs(LogUsage.newBuilder().setGroupId(groupId).setBytes(bytes)));
         List<Map.Entry<Limit, PrefixCounts>> counts =
                 coordinators.getOrDefault(groupId, List::of).get();
         if (!counts.isEmpty()) {

@@ -64,6 +64,7 @@ public final class BaseKeeper {
     private final Members members;
     private final Gate gate;
     private final BaseLoss loss;
+    private final RoomMaker room;
 
     /** The nodes for which a piece is being read. */
     private final Set<NodeId> served = new TreeSet<>();
@@ -84,11 +85,12 @@ public final class BaseKeeper {
     private Obstacle obstacle = Obstacle.NONE;
     private long obstacleSinceMillis;
 
-    public BaseKeeper(PartitionReplica partition, Compactor node) {
+    public BaseKeeper(PartitionReplica partition, Compactor node, RoomMaker room) {
         this.partition = partition;
         this.replica = partition.replica();
         this.context = replica.context();
         this.node = node;
+        this.room = room;
         this.local = new LocalBase(replica, node.files, this::onHeld);
         this.members = new Members(replica);
         this.gate = new Gate(replica);
@@ -169,6 +171,28 @@ public final class BaseKeeper {
         }
     }
 
+    /** Takes the steps that are due, between two rounds of housekeeping. Only while the log is readable. */
+    public void hasten() {
+        if (local.isInUse() && (compacts() || tiering.isPresent())) {
+            sealSegment();
+            if (replica.isReadyLeader()) {
+                endOldWork();
+                steps().enterUnlessPaused();
+            }
+        }
+    }
+
+    /** The records before this offset are on the disk only because the bucket has not taken them yet; 0 if none are. */
+    public long leavingOffset() {
+        if (tiering.isEmpty() || shownObstacle() == Obstacle.TOO_MANY_PACKS) {
+            return 0;
+        }
+        // An open transaction and a minimum lag are the team's own doing.
+        boolean lags = settings.filter(found -> found.minLagMillis() > 0).isPresent();
+        long packable = lags ? replica.base().floor() : partition.log().stableOffset();
+        return Math.min(packable, new Tiers(replica, node, members, room).leavingOffset(tiering.get()));
+    }
+
     /** Each replica seals on its own, because it deletes only whole segments. */
     private void sealSegment() {
         List<SegmentInfo> segments = replica.store().segments();
@@ -191,16 +215,20 @@ public final class BaseKeeper {
         }
     }
 
-    private void lead() {
+    private Steps steps() {
         if (steps == null) {
-            steps = new Steps(partition, node, local, members, () -> settings, () -> tiering);
+            steps = new Steps(partition, node, local, members, room, () -> settings, () -> tiering);
         }
-        steps.housekeep();
+        return steps;
+    }
+
+    private void lead() {
+        steps().housekeep();
         if (!members.awaitsReport()) {
             local.deleteLeftovers();
         }
         appendIfAwaited(partition.awaitsEntryAfter());
-        Obstacle now = findObstacle(steps);
+        Obstacle now = findObstacle(steps());
         if (now != obstacle) {
             obstacle = now;
             obstacleSinceMillis = now == Obstacle.NONE ? 0 : context.time().millis();
@@ -234,6 +262,7 @@ public final class BaseKeeper {
         }
         failedRepairs = 0;
         members.onNewBase(manifest);
+        room.housekeep();
         if (replica.core().role() == RaftCore.Role.LEADER) {
             replica.otherNodes().forEach(peer -> tell(peer, false));
         } else {

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 
 /** The limits and services that the {@link BaseKeeper}s of one node share. Event loop only. */
 public final class Compactor {
@@ -33,6 +34,9 @@ public final class Compactor {
     final BaseFiles files;
     final PackLimits limits;
     final Prng prng;
+    final long segmentBytes;
+    /** Counts the replicas on this node. */
+    final IntSupplier replicas;
 
     /** Few at a time in each lane, so that the memory of steps does not grow with the number of partitions. */
     private final Map<Tiers.Lane, Turns> steps = new EnumMap<>(Tiers.Lane.class);
@@ -43,7 +47,9 @@ public final class Compactor {
     private int compacted;
 
     /** @param segmentBytes the size of this node's segments. Smaller ones make all limits of a pack smaller */
-    public Compactor(BaseFiles files, int segmentBytes, Prng prng) {
+    public Compactor(BaseFiles files, int segmentBytes, IntSupplier replicas, Prng prng) {
+        this.segmentBytes = segmentBytes;
+        this.replicas = replicas;
         this.files = files;
         this.prng = prng;
         for (Tiers.Lane lane : Tiers.Lane.values()) {

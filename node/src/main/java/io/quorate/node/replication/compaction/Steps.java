@@ -52,6 +52,7 @@ final class Steps {
     private final Compactor node;
     private final LocalBase local;
     private final Members members;
+    private final RoomMaker room;
     private final Supplier<Optional<Compaction>> settings;
     private final Supplier<Optional<Tiering>> tiering;
     private final Tiers tiers;
@@ -84,6 +85,7 @@ final class Steps {
             Compactor node,
             LocalBase local,
             Members members,
+            RoomMaker room,
             Supplier<Optional<Compaction>> settings,
             Supplier<Optional<Tiering>> tiering) {
         this.partition = partition;
@@ -92,9 +94,10 @@ final class Steps {
         this.node = node;
         this.local = local;
         this.members = members;
+        this.room = room;
         this.settings = settings;
         this.tiering = tiering;
-        this.tiers = new Tiers(replica, node, members);
+        this.tiers = new Tiers(replica, node, members, room);
         this.term = replica.core().term();
         this.restUntilNanos = members.nowNanos();
         this.turn = () -> replica.context().loop().execute(this::onTurn);
@@ -111,6 +114,10 @@ final class Steps {
 
     void housekeep() {
         roundsLeft = Math.max(0, roundsLeft - 1);
+        enterUnlessPaused();
+    }
+
+    void enterUnlessPaused() {
         if (roundsLeft == 0) {
             enterIfDue();
         }
@@ -275,6 +282,7 @@ final class Steps {
         }
         boolean hasTrimmed = Math.max(kept.get(0).baseOffset(), sweptLowWatermark) < replica.lowWatermark();
         return schedule.needsSweep(manifest, node.limits.packBytes())
+                || room.wantsSweep(manifest)
                 || ((hasTrimmed || schedule.hasOldTombstones(manifest)) && members.nowNanos() - restUntilNanos >= 0);
     }
 
@@ -355,7 +363,8 @@ final class Steps {
     private void sweep(Schedule schedule, Manifest manifest, Optional<DetachableShelf> shelf) {
         long lowWatermark = replica.lowWatermark();
         long startNanos = members.nowNanos();
-        Sweep sweep = new Sweep(orLocal(shelf), manifest, lowWatermark, schedule.tombstonesBefore(manifest), limits());
+        Sweep sweep = new Sweep(
+                orLocal(shelf), manifest, lowWatermark, schedule.tombstonesBefore(manifest), room.forSweep(limits()));
         packUntil = -1;
         sweepOn(sweep, shelf, manifest.bytes(), schedule.settings(), () -> {
             sweptLowWatermark = lowWatermark;

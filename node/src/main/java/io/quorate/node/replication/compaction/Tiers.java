@@ -55,12 +55,14 @@ final class Tiers {
     private final Replica replica;
     private final Compactor node;
     private final Members members;
+    private final RoomMaker room;
     private Obstacle trouble = Obstacle.NONE;
 
-    Tiers(Replica replica, Compactor node, Members members) {
+    Tiers(Replica replica, Compactor node, Members members, RoomMaker room) {
         this.replica = replica;
         this.node = node;
         this.members = members;
+        this.room = room;
     }
 
     /** Why {@link #next} has found no move although one is due. */
@@ -118,6 +120,11 @@ final class Tiers {
         return space.level() != SpaceLevel.PLENTY || !members.others().stream().allMatch(space::hasRoom);
     }
 
+    /** Like {@link #releasedOffset}, but 0 when a disk is short: the limit of their namespace must then protect it. */
+    long leavingOffset(Tiering tiering) {
+        return node.archive.isEmpty() || isShortOfRoom() ? 0 : releasedOffset(tiering);
+    }
+
     /** The records before this offset need not stay on the disks. */
     private long releasedOffset(Tiering tiering) {
         Retention local = new Retention(Math.max(0, tiering.localMillis()), Math.max(0, tiering.localBytes()));
@@ -126,11 +133,13 @@ final class Tiers {
             return Math.max(
                     replica.base().floor(), segments.get(segments.size() - 1).baseOffset());
         }
-        return local.lowWatermark(
-                Retention.withPacks(replica.base().manifest(), segments, replica.lowWatermark()),
-                replica.appliedIndex(),
-                0,
-                replica.context().time().earliestMillis());
+        return Math.max(
+                room.pushedOutOffset(),
+                local.lowWatermark(
+                        Retention.withPacks(replica.base().manifest(), segments, replica.lowWatermark()),
+                        replica.appliedIndex(),
+                        0,
+                        replica.context().time().earliestMillis()));
     }
 
     private Optional<Move> raise(Manifest archived, long until, long leastFloor) {

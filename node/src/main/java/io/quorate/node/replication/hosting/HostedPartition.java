@@ -13,6 +13,8 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.compaction.BaseKeeper;
 import io.quorate.node.replication.compaction.Compactor;
+import io.quorate.node.replication.compaction.RoomMaker;
+import io.quorate.node.replication.partition.ByteLimits;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class HostedPartition implements HostedReplica {
     private final PartitionReplica partition;
     private final Compactor compactor;
+    private final RoomMaker room;
 
     /** Null until the topic is compacted or tiered, or any replica turns out to have a base. */
     private @Nullable BaseKeeper keeper;
@@ -42,12 +45,15 @@ final class HostedPartition implements HostedReplica {
     HostedPartition(
             PartitionReplica partition,
             Compactor compactor,
+            ByteLimits limits,
             HeldBase base,
             TopicSettings settings,
             boolean mayRecycle) {
         this.partition = partition;
         this.compactor = compactor;
         this.mayRecycle = mayRecycle;
+        this.room = new RoomMaker(partition, compactor, limits, this::hasten);
+        partition.afterEachApply(room::onApplied);
         if (base.floor() > 0) {
             replica().hold(base);
             keeper();
@@ -61,7 +67,7 @@ final class HostedPartition implements HostedReplica {
 
     private BaseKeeper keeper() {
         if (keeper == null) {
-            keeper = new BaseKeeper(partition, compactor);
+            keeper = new BaseKeeper(partition, compactor, room);
         }
         return keeper;
     }
@@ -89,6 +95,7 @@ final class HostedPartition implements HostedReplica {
 
     private void configureBase(TopicSettings settings) {
         this.settings = settings;
+        room.configure(settings);
         if (settings.isCompacted() || settings.isTiered() || keeper != null) {
             keeper().configure(settings);
         }
@@ -145,6 +152,19 @@ final class HostedPartition implements HostedReplica {
             replica().run(keeper()::housekeep);
         }
         partition.housekeep();
+        replica().run(room::housekeep);
+    }
+
+    private void hasten() {
+        if (keeper != null) {
+            keeper.hasten();
+        }
+        partition.applyRetention();
+    }
+
+    @Override
+    public long chargedBytes() {
+        return room.keptBytes(keeper == null ? 0 : keeper.leavingOffset());
     }
 
     @Override

@@ -62,6 +62,11 @@ public interface HostedReplica extends ArchivedReplica {
         return Optional.empty();
     }
 
+    /** The size that counts against the limit of a namespace. Only while the log is readable. */
+    default long chargedBytes() {
+        return LogFacts.bytesOf(replica().store());
+    }
+
     default TierStatus tier() {
         return TierStatus.NONE;
     }

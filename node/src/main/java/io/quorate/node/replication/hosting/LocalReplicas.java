@@ -124,7 +124,7 @@ public final class LocalReplicas {
         this.filesExecutor = filesExecutor;
         this.queues = new DirectoryQueues(filesExecutor);
         this.prng = prng;
-        this.compactor = new Compactor(directories.bases(), directories.segmentBytes(), prng);
+        this.compactor = new Compactor(directories.bases(), directories.segmentBytes(), slots::size, prng);
         this.campaigns = new HeldCampaigns(directories, this::replica);
         this.reports = new ReplicaReports(context, slots);
         this.unclaimed = new UnclaimedLogs(
@@ -364,6 +364,7 @@ public final class LocalReplicas {
                         byteLimits,
                         settings),
                 compactor,
+                byteLimits,
                 base,
                 settings,
                 recycling);

@@ -54,7 +54,7 @@ public record LogFacts(
                 hosted.tier());
     }
 
-    private static long bytesOf(LogStore store) {
+    static long bytesOf(LogStore store) {
         long bytes = 0;
         for (SegmentInfo segment : store.segments()) {
             bytes += segment.bytes();

@@ -81,6 +81,13 @@ public final class ReplicaReports {
         return running(groupId).map(LogFacts::of);
     }
 
+    /** See {@link HostedReplica#chargedBytes}. Empty unless the replica runs, and its log is readable. */
+    public Optional<Long> chargedBytes(long groupId) {
+        return running(groupId)
+                .filter(hosted -> !hosted.replica().isBeingReplaced())
+                .map(HostedReplica::chargedBytes);
+    }
+
     /** Empty unless the replica is open, and is compacted or has been. */
     public Optional<CompactionStatus> compaction(long groupId) {
         return open(groupId).flatMap(HostedReplica::compaction);

@@ -2,6 +2,7 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.disk.Shortage;
 import io.quorate.node.replication.group.GroupName;
 import java.util.Optional;
 
@@ -11,4 +12,9 @@ public interface ByteLimits {
 
     /** Counts a batch that is about to be appended, or refuses it. */
     Optional<Refusal> admit(GroupName partition, int sizeBytes);
+
+    /** Empty unless the partition is under a limit that is filling up. */
+    default Optional<Shortage> shortageOf(GroupName partition) {
+        return Optional.empty();
+    }
 }

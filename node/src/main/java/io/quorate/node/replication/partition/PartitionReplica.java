@@ -65,6 +65,7 @@ public final class PartitionReplica implements ReplicaListener {
     private final PartitionAppends appends;
     private final PartitionReads reads;
     private final LogTrimmer trimmer;
+    private Runnable afterApply = () -> {};
     private long ledTerm;
     private boolean stopped;
 
@@ -124,7 +125,7 @@ public final class PartitionReplica implements ReplicaListener {
         return replica;
     }
 
-    boolean isStopped() {
+    public boolean isStopped() {
         return stopped;
     }
 
@@ -319,6 +320,16 @@ public final class PartitionReplica implements ReplicaListener {
 
     // ---- trims
 
+    /** Sets the task that watches the growth of the log. */
+    public void afterEachApply(Runnable task) {
+        afterApply = task;
+    }
+
+    /** Applies the retention now, between two rounds of housekeeping. */
+    public void applyRetention() {
+        trimmer.housekeep();
+    }
+
     /** Permanently deletes the records below {@code offset}. Answers when the trim is committed and applied. */
     public void trim(long offset, Consumer<Result<Marks>> answer) {
         whyNotLeading()
@@ -391,6 +402,7 @@ public final class PartitionReplica implements ReplicaListener {
         proposals.answer();
         transactions.onApplied();
         reads.onApplied();
+        afterApply.run();
     }
 
     @Override

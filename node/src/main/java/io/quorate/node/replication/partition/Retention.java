@@ -31,7 +31,7 @@ public record Retention(long millis, long bytes) {
         }
     }
 
-    static Retention of(TopicSettings settings) {
+    public static Retention of(TopicSettings settings) {
         return settings.isRetentionOff()
                 ? new Retention(0, 0)
                 : new Retention(settings.get(TopicSetting.RETENTION_MS), settings.get(TopicSetting.RETENTION_BYTES));

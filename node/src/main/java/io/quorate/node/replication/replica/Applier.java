@@ -55,6 +55,8 @@ final class Applier {
     /** Append time of the first records in the segment of the last applied entry; 0 if it has none. */
     private long recordsSinceMillis;
 
+    private long appliedBytes;
+
     /** @param machine has applied all entries up to {@code applied} */
     Applier(
             NodeId self,
@@ -145,6 +147,10 @@ final class Applier {
         return false;
     }
 
+    long appliedBytes() {
+        return appliedBytes;
+    }
+
     long recordsSinceMillis() {
         return recordsSinceMillis;
     }
@@ -206,6 +212,7 @@ final class Applier {
         machine.apply(entry);
         advanceTo(entry.id());
         observer.onApplied(groupId, entry);
+        appliedBytes += entry.sizeBytes();
     }
 
     /**

@@ -65,6 +65,11 @@ public final class SegmentUpkeep {
                 : since;
     }
 
+    /** The size of the entries that the replica has applied since it started. */
+    public long appliedBytes() {
+        return applier.appliedBytes();
+    }
+
     /** Keeps the records from this offset on for a reader on another thread, until {@link #unpin}. */
     public void pin(long offset) {
         pinnedOffset = offset;
