@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static io.quorate.node.cluster.CompactedTopic.DATA;
+import static io.quorate.node.cluster.CompactedTopic.TABLE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.cluster.archive.Receipt;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.cluster.report.ViewCodec;
+import io.quorate.node.cluster.restore.ClusterRestore;
+import io.quorate.node.cluster.restore.RestorePoint;
+import io.quorate.node.cluster.restore.RestoreRequest;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.raft.Prng;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Draws clusters of one id that are restored from each other, run at once, and die. {@code -Dhistories=N} draws more. */
+@Tag("tables")
+@DisplayName("Among the histories in one bucket, a restore")
+class RestoreHistoriesTest {
+
+    /** One cluster. It runs from one round to another, and gets a record in each. */
+    private static final class History {
+        ArchivedCluster machines;
+        long folder;
+        int firstRound;
+        int lastRound;
+        String origin = "";
+        final List<String> records = new ArrayList<>();
+
+        /** By the times that it can give back: the number of its records. */
+        final NavigableMap<Long, Integer> times = new TreeMap<>();
+
+        String name() {
+            return HexFormat.of().toHexDigits(folder);
+        }
+
+        boolean isUp() {
+            return machines.cluster.node(1).isUp();
+        }
+
+        void kill() {
+            machines.cluster.running().forEach(VirtualNode::kill);
+        }
+    }
+
+    private final List<History> all = new ArrayList<>();
+    private final List<String> story = new ArrayList<>();
+
+    /** A time in each round, after its records. */
+    private final List<Long> rounds = new ArrayList<>();
+
+    private final History first = new History();
+
+    RestoreHistoriesTest() {
+        first.machines = new ArchivedCluster(1);
+        first.machines.cluster.create(TABLE.topic(), 1, 1, 0).value();
+        first.folder = first.machines.state().getFolder();
+        all.add(first);
+        round();
+    }
+
+    static IntStream histories() {
+        return IntStream.range(0, Integer.getInteger("histories", 8));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("histories")
+    @DisplayName("is exact, or is refused with the folders to choose from:")
+    void drawn(int number) {
+        Prng prng = new Prng(ClusterSeed.of(number));
+        for (int step = 0; step < 4; step++) {
+            for (History history : running()) {
+                if (prng.nextInt(3) > 0) {
+                    story.add(history.name() + " dies");
+                    history.kill();
+                }
+            }
+            if (running().isEmpty() || prng.nextInt(3) > 0) {
+                List<History> sources =
+                        all.stream().filter(each -> !each.times.isEmpty()).toList();
+                History source = sources.get(prng.nextInt(sources.size()));
+                List<Long> times = List.copyOf(source.times.keySet());
+                restore(source, times.get(prng.nextInt(times.size())), prng.nextInt(3) > 0);
+            }
+            round();
+            check(rounds.size() - 1, Optional.empty());
+            int earlier = prng.nextInt(rounds.size());
+            check(earlier, Optional.of(rounds.get(earlier)));
+            running().forEach(this::checkStatus);
+        }
+    }
+
+    @Test
+    @DisplayName("asks, although the receipts that a rehearsal wrote beside production have expired")
+    void longRehearsal() {
+        restore(first, rounds.get(0), true);
+        round();
+        first.kill();
+
+        pass(ArchivedCluster.KEEP_MILLIS * 5 / 4);
+
+        check(1, Optional.empty());
+    }
+
+    @Test
+    @DisplayName("asks, although production has only records from the time of a rehearsal, and no receipts")
+    void withoutReceipts() {
+        BucketShelf receipts = Receipt.shelfOf(first.machines.bucket, first.folder);
+        List<String> before = receipts.list();
+        restore(first, rounds.get(0), true);
+        round();
+
+        receipts.delete(
+                receipts.list().stream().filter(name -> !before.contains(name)).toList());
+
+        check(1, Optional.empty());
+    }
+
+    private List<History> running() {
+        return all.stream().filter(History::isUp).toList();
+    }
+
+    private long now() {
+        return all.stream()
+                .mapToLong(each -> each.machines.cluster.currentTimeMillis())
+                .max()
+                .orElseThrow();
+    }
+
+    /** Each cluster has its own virtual time. This brings all to the same. */
+    private void pass(long millis) {
+        long until = now() + millis;
+        all.forEach(each -> each.machines.cluster.run(until - each.machines.cluster.currentTimeMillis()));
+    }
+
+    private void round() {
+        pass(0);
+        for (History history : running()) {
+            String record = history.name() + "=" + rounds.size();
+            assertNull(history.machines.cluster.append(TABLE, KeyedTopic.batch(1, 0, 0, record)).refusal);
+            history.records.add(record);
+            history.lastRound = rounds.size();
+        }
+        pass(300);
+        rounds.add(now());
+        running().forEach(history -> history.times.put(now(), history.records.size()));
+        for (int i = 0; i < 3; i++) {
+            pass(ArchivedCluster.INTERVAL_MILLIS);
+        }
+    }
+
+    private ClusterRestore plan(Disk disk, Optional<String> source, Optional<Long> at) {
+        RestoreRequest request = new RestoreRequest(
+                source, at.map(millis -> new RestoreRequest.Time(millis, "then")), List.of(), Optional.empty(), false);
+        return ClusterRestore.plan(disk, DATA, first.machines.bucket, request, RestorePoint.Workers.ONE, now());
+    }
+
+    /** @param survives false if the cluster dies before its first receipt */
+    private void restore(History source, long atMillis, boolean survives) {
+        History next = new History();
+        next.machines = source.machines.beside(1, "test");
+        next.firstRound = rounds.size();
+        next.lastRound = rounds.size();
+        next.origin = "--source " + source.name() + " --at " + Instant.ofEpochMilli(atMillis);
+        next.records.addAll(source.records.subList(0, source.times.get(atMillis)));
+        all.add(next);
+        VirtualCluster cluster = next.machines.cluster;
+        plan(cluster.node(1).disk(), Optional.of(source.name()), Optional.of(atMillis))
+                .run(now(), now(), bytes -> {});
+        cluster.node(1).start();
+        cluster.awaitReady();
+        cluster.await("a claim", () -> !next.machines.state().getReceipt().isEmpty());
+        next.folder = next.machines.state().getFolder();
+        story.add(next.name() + " is restored with " + next.origin + (survives ? "" : ", and dies at once"));
+        if (survives) {
+            next.machines.awaitReceipt();
+            assertEquals(next.records, TransactionalWriter.readCommitted(cluster, cluster.leader(TABLE), TABLE));
+        } else {
+            assertEquals(0, next.machines.state().getUntilMs());
+            next.kill();
+        }
+    }
+
+    /** A history may be meant unless one with a backup has begun after its end. */
+    private void check(int round, Optional<Long> at) {
+        List<History> begun =
+                all.stream().filter(each -> each.firstRound <= round).toList();
+        List<History> meant = begun.stream()
+                .filter(each ->
+                        begun.stream().noneMatch(later -> !later.times.isEmpty() && later.firstRound > each.lastRound))
+                .toList();
+        Disk disk = new SimulatedDisk(1);
+        if (meant.size() == 1) {
+            ClusterRestore plan = plan(disk, Optional.empty(), at);
+            assertEquals(meant.get(0).folder, plan.order().getFolder(), story::toString);
+            assertEquals(
+                    (long) meant.get(0).times.get(rounds.get(round)),
+                    plan.topics().get(0).records());
+            return;
+        }
+        String cure = assertThrows(
+                        RecoveryRefusedException.class, () -> plan(disk, Optional.empty(), at), story::toString)
+                .cure();
+        for (History history : meant) {
+            assertTrue(
+                    cure.contains(history.name()) && (!history.times.isEmpty() || cure.contains(history.origin)),
+                    () -> story + ": " + cure);
+        }
+    }
+
+    private void checkStatus(History own) {
+        String findings = ClusterSnapshot.of(List.of(
+                        ViewCodec.toProto(own.machines.cluster.node(1).api().view(), "1", "")))
+                .archive()
+                .orElseThrow()
+                .findings()
+                .stream()
+                .map(finding -> finding.sentence())
+                .filter(sentence -> sentence.contains("a second cluster"))
+                .toList()
+                .toString();
+        for (History other : all) {
+            assertEquals(
+                    other != own && other.lastRound >= own.firstRound,
+                    findings.contains(other.name()),
+                    () -> story + ": " + own.name() + " says " + findings);
+        }
+    }
+}
