@@ -8,7 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.Pause;
 import io.quorate.logstore.io.NioDisk;
+import io.quorate.node.cluster.restore.Folder;
+import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.bucket.DirectoryBucket;
 import io.quorate.node.server.QuorateServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -124,6 +127,37 @@ class ArchiveRestoreVerbTest {
         assertSays(0, "may have later records", plan);
         assertSays(0, newest.getFileName().toString(), plan);
         assertSays(3, newest.getFileName().toString(), cli().run("archive", "verify", "damaged"));
+    }
+
+    @Test
+    @DisplayName("names its folder and what is lost, and goes on only with --accept-loss")
+    void acceptsLoss() throws IOException {
+        Path archive = copyOfArchive("short");
+        Folder folder = Folder.list(new DirectoryBucket(archive)).get(0);
+        ArchivedLog log = folder.logOf(0);
+        for (ArchivedLog.Item pack : log.packsByFirstIndex(folder.last().getEnds(0).getIndex() - 1)) {
+            Files.delete(archive.resolve(log.shelf().keyOf(pack.name())));
+        }
+
+        assertSays(5, "add --accept-loss", cli().run("archive", "restore", "short", "rest", "--past-receipt"));
+        Ran asked = cli().typed("n\n").run("archive", "restore", "short", "rest", "--past-receipt", "--accept-loss", "--verify");
+
+        assertSays(5, "folder:  " + folder.name(), asked);
+        assertSays(5, "lost:    the registry lacks its changes since", asked);
+        assertSays(5, "revoked rights may be back", asked);
+        assertSays(5, "later transactions may be torn", asked);
+    }
+
+    @Test
+    @DisplayName("names a folder that is only claimed, as list and verify do")
+    void claimed() throws IOException {
+        Path archive = copyOfArchive("claimed");
+        Path claim = receiptsIn(archive).get(0);
+        Files.copy(claim, Files.createDirectories(archive.resolve("00000000000000ff/receipts")).resolve(claim.getFileName()));
+
+        assertSays(5, "00000000000000ff (begun at", cli().run("archive", "restore", "claimed", "new"));
+        assertSays(0, "00000000000000ff of cluster verbs cannot be restored", cli().run("archive", "list", "claimed"));
+        assertSays(0, "00000000000000ff of cluster verbs cannot be restored", cli().run("archive", "verify", "claimed"));
     }
 
     @Test

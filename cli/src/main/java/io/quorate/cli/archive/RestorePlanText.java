@@ -7,11 +7,14 @@ import io.quorate.cli.output.TextBytes;
 import io.quorate.internal.v1.RestoreOrder;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.restore.ClusterRestore;
+import io.quorate.node.cluster.restore.Loss;
 import io.quorate.node.cluster.restore.RestoredTopic;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.text.TimeSpan;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,11 +30,21 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
         RestoreOrder order = restore.order();
         List<String> lines = new ArrayList<>(List.of(
                 "source:  cluster '" + order.getSourceClusterId() + "' in " + url,
-                "time:    " + time(order.getAtMs()) + "; users and their rights are the newest in the archive",
+                "folder:  " + restore.history().name() + ", " + restore.history().description(),
+                "time:    " + time(order.getAtMs()) + "; users and their rights are the newest in the folder " + restore.folderOfUsers().name(),
                 "result:  " + (restore.isFork() ? "the fork '" : "cluster '") + order.getClusterId() + "' on nodes "
                         + order.getNodeIdsList() + "; " + directory + " is for node " + order.getNodeIds(0),
                 "room:    about " + size(copiedBytes()) + " now, and " + size(fetchedBytes())
                         + " more when the nodes fetch the older records of topics that are not tiered"));
+        if (restore.partitionsWithMore() > 0) {
+            lines.add("more:    " + restore.partitionsWithMore() + " of the partitions were archived further than the last receipt says; --past-receipt takes that too");
+        }
+        if (restore.unreadBytes() > 0) {
+            lines.add("unread:  " + size(restore.unreadBytes()) + " of older records are there, but may be damaged; --verify reads them");
+        }
+        restore.replaced().forEach(fault -> lines.add("mended:  from other objects: " + TextBytes.printable(fault)));
+        restore.losses().forEach(loss -> lines.add("lost:    " + TextBytes.printable(loss.sentence())));
+        restore.behind().forEach(partition -> lines.add("behind:  " + partition.label()));
         Table table = new Table("TOPIC", ">PARTITIONS", ">REPLICAS", ">RECORDS", ">SIZE");
         topics().forEach(topic -> table.row(
                 topic.state().name(),
@@ -51,9 +64,27 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
                             + " last archived " + TimeSpan.age(Math.max(0, nowMillis - restore.archivedUntilMillis()))
                             + " ago, and its nodes stop serving when they meet a restored one; to keep it, fork it with --cluster-id");
         }
+        listed(restore.losses().stream()
+                        .map(Loss::group)
+                        .filter(group -> !group.equals(GroupName.METADATA))
+                        .map(GroupName::label)
+                        .distinct()
+                        .toList())
+                .ifPresent(names -> warnings.add("this gives up records of these partitions, and may tear their transactions: " + names));
+        if (restore.losses().stream().anyMatch(loss -> loss.group().equals(GroupName.METADATA))) {
+            warnings.add("this gives up the last changes of the registry: newer topics are missing with their records, and deleted"
+                    + " topics, former settings and revoked rights may be back");
+        }
+        if (restore.isPastReceipt()) {
+            warnings.add("no receipt covers the time after " + time(restore.history().folder().orElseThrow().untilMillis())
+                    + ", so any partition may lack later records, and later transactions may be torn"
+                    + listed(restore.behind().stream().map(GroupName::label).toList())
+                            .map(names -> "; these are known to be behind: " + names)
+                            .orElse(""));
+        }
         if (restore.reusesId()) {
             warnings.add("the archive has a cluster " + restore.order().getClusterId()
-                    + " already, and a later restore of that id would choose this fork; give the fork a new id");
+                    + " already, and a later restore of that id may choose this fork; give the fork a new id");
         }
         restore.passedOver().stream()
                 .findFirst()
@@ -108,9 +139,19 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
     static Map<String, Object> json(RestoreOrder order) {
         return Json.object(
                 "source", order.getSourceClusterId(),
+                "folder", HexFormat.of().toHexDigits(order.getFolder()),
                 "at", time(order.getAtMs()),
                 "cluster_id", order.getClusterId(),
                 "nodes", order.getNodeIdsList());
+    }
+
+    private static Map<String, Object> json(Loss loss) {
+        Map<String, Object> json = Json.object("partition", loss.group().label(), "from_offset", loss.fromOffset());
+        if (loss.toOffset() != Loss.END) {
+            json.put("next_offset", loss.toOffset());
+        }
+        json.put("sentence", loss.sentence());
+        return json;
     }
 
     Map<String, Object> json() {
@@ -127,6 +168,10 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
                                 "records", topic.records(),
                                 "bytes", topic.copiedBytes() + topic.packBytes()))
                         .toList());
+        json.put("unread_bytes", restore.unreadBytes());
+        json.put("mended", restore.replaced());
+        json.put("lost", restore.losses().stream().map(RestorePlanText::json).toList());
+        json.put("behind", restore.behind().stream().map(GroupName::label).toList());
         json.put("warnings", warnings());
         return json;
     }
@@ -138,10 +183,13 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
     }
 
     private Optional<String> named(Predicate<RestoredTopic> condition) {
-        List<String> names = topics().stream()
+        return listed(topics().stream()
                 .filter(condition)
                 .map(topic -> topic.state().name())
-                .toList();
+                .toList());
+    }
+
+    private static Optional<String> listed(List<String> names) {
         return names.stream()
                 .limit(NAMED_TOPICS)
                 .reduce((some, next) -> some + ", " + next)

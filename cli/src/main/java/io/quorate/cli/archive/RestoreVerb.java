@@ -52,7 +52,7 @@ final class RestoreVerb extends Verb {
     @Option(
             names = "--at",
             paramLabel = "TIME",
-            description = "Such as 2026-03-01T12:00:00Z or 15m. Default: the latest that the archive has.")
+            description = "Such as 2026-03-01T12:00:00Z or 15m. Default: that of the last receipt.")
     private @Nullable String at;
 
     @Option(
@@ -76,6 +76,9 @@ final class RestoreVerb extends Verb {
 
     @Option(names = "--lift-retention", description = "Remove each retention.ms that would delete restored records.")
     private boolean liftsRetention;
+
+    @Mixin
+    private final ReachOptions reach = new ReachOptions();
 
     @Option(names = "--dry-run", description = "Only print the plan.")
     private boolean dryRun;
@@ -126,7 +129,7 @@ final class RestoreVerb extends Verb {
                     Optional.ofNullable(at).map(RestoreVerb::timeOf),
                     nodes == null ? node.nodeIds() : nodes,
                     Optional.ofNullable(clusterId).or(node::clusterId),
-                    liftsRetention);
+                    liftsRetention, reach.reach());
         } catch (IllegalArgumentException e) {
             throw CliException.usage(String.valueOf(e.getMessage()), "write the ids with commas, such as 1,2,3");
         }

@@ -11,6 +11,8 @@ import io.quorate.cli.output.TextBytes;
 import io.quorate.cli.output.TextOutput;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.cluster.restore.Folder;
+import io.quorate.node.cluster.restore.Histories;
+import io.quorate.node.cluster.restore.History;
 import io.quorate.node.cluster.restore.Verification;
 import io.quorate.node.text.ByteSize;
 import java.time.Instant;
@@ -28,7 +30,7 @@ import picocli.CommandLine.Option;
         header = "Read all that a restore could need, and report each missing or damaged object.",
         description = {
             "Checks every block of every receipt, manifest, snapshot and pack, and that no entry is missing up to the last receipt. Changes nothing. The cluster may run meanwhile.",
-            "Exit code 3 if an object is missing or damaged. A gap after a low disk is only reported."
+            "Exit code 3 if an object is missing or damaged. A gap after a low disk, or a folder whose first backup is not complete, is only reported."
         })
 final class VerifyVerb extends Verb implements Verification.Listener {
 
@@ -58,10 +60,13 @@ final class VerifyVerb extends Verb implements Verification.Listener {
         List<Folder> folders;
         try (progress) {
             folders = bucket.with(context, opened -> {
-                List<Folder> all = Folder.list(opened, this::onFault).stream()
-                        .filter(folder ->
-                                clusterId == null || folder.clusterId().equals(clusterId))
+                Histories histories = new Histories(opened, new Threads());
+                histories.faults().forEach(this::onFault);
+                List<History> wanted = histories.all().stream()
+                        .filter(each -> clusterId == null || each.clusterId().equals(clusterId))
                         .toList();
+                wanted.forEach(each -> ListVerb.noteOn(each).ifPresent(this::note));
+                List<Folder> all = wanted.stream().flatMap(each -> each.folder().stream()).toList();
                 all.forEach(folder -> Verification.run(folder, System.currentTimeMillis(), new Threads(), this));
                 return all;
             });

@@ -180,6 +180,12 @@ public enum Feature {
     /** Coordinators ask each other to forget finished transactional ids of a namespace that is at its limit. */
     ROOM_FOR_IDS(4),
 
+    /**
+     * The registry and each receipt tell when a folder began, and from where it was restored. They do so before this is on:
+     * an older release skips the fields. Once it is on, the registry also names the groups that hold the receipts back.
+     */
+    ARCHIVE_HISTORIES(4),
+
     /** A node lists its consumer groups in pages. Peers ask for pages before this is on: an older node sends all groups. */
     PAGES_OF_GROUPS(4);
 

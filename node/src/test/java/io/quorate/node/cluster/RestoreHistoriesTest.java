@@ -12,6 +12,7 @@ import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.cluster.restore.ClusterRestore;
@@ -235,14 +236,14 @@ class RestoreHistoriesTest {
                 .orElseThrow()
                 .findings()
                 .stream()
-                .map(finding -> finding.sentence())
+                .map(Finding::sentence)
                 .filter(sentence -> sentence.contains("a second cluster"))
                 .toList()
                 .toString();
         for (History other : all) {
             assertEquals(
-                    other != own && other.lastRound >= own.firstRound,
-                    findings.contains(other.name()),
+                    other.folder != own.folder && other.lastRound >= own.firstRound,
+                    findings.contains("folder " + other.name()),
                     () -> story + ": " + own.name() + " says " + findings);
         }
     }

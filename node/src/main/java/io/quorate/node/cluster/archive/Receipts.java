@@ -54,6 +54,8 @@ final class Receipts {
     /** The groups in one question. */
     private static final int MAX_ASKED = 20_000;
 
+    private static final int MAX_LATE = 100;
+
     private enum Claim {
         NONE,
         WRITTEN,
@@ -175,6 +177,7 @@ final class Receipts {
             commit(
                     state().toBuilder()
                             .setFolder(prng.nextLong() | 1)
+                            .setBeganMs(context.time().millis())
                             .setClusterId(node.clusterId())
                             .setUrl(setup.bucket().url()),
                     this::onFolderNamed);
@@ -246,10 +249,11 @@ final class Receipts {
                 checkDueMillis = now() + setup.intervalMillis();
                 claim = Claim.CHECKED;
                 askForSettings();
+                List<GroupName> late = rounds.awaited();
                 rounds.beginForAll();
                 readBack.runIfDue(shelf, written.orElseThrow().number());
                 deleteIfDue();
-                succeed();
+                noteLate(late);
             } else {
                 claimFolder();
             }
@@ -286,6 +290,18 @@ final class Receipts {
         return before.toBuilder()
                 .setKeepMs(longest)
                 .setKeptFromMs(Math.min(untilMillis, Math.max(before.getKeptFromMs(), keptFromMillis)));
+    }
+
+    /** The registry is archived while receipts stall. So a restore can tell a partition that is behind from an idle one. */
+    private void noteLate(List<GroupName> late) {
+        List<Long> groupIds = late.stream().limit(MAX_LATE).map(GroupName::groupId).toList();
+        if (state().getUntilMs() > 0
+                && !groupIds.equals(state().getLateGroupIdsList())
+                && metadata.registry().features().isOn(Feature.ARCHIVE_HISTORIES)) {
+            commit(state().toBuilder().clearLateGroupIds().addAllLateGroupIds(groupIds), this::succeed);
+        } else {
+            succeed();
+        }
     }
 
     private boolean isForeign(Receipt receipt) {
@@ -396,7 +412,11 @@ final class Receipts {
         StoredArchive.Builder reserved = withKeep(state(), content.getUntilMs())
                 .setReservedNumber(receipt.number())
                 .setReservedRandom(receipt.random());
+        if (state().hasSource()) {
+            content.setSource(state().getSource());
+        }
         ArchiveReceipt all = content.setClusterId(node.clusterId())
+                .setBeganMs(state().getBeganMs())
                 .setWrittenMs(context.time().millis())
                 .setKeepMs(Math.max(setup.keepMillis(), reserved.getKeepMs()))
                 .build();

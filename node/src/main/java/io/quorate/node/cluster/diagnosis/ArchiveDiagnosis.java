@@ -266,6 +266,7 @@ public record ArchiveDiagnosis(
                 .filter(some -> !some.isEmpty())
                 .findFirst()
                 .orElse(List.of());
+        formers.stream().filter(FormerFolder::getRival).map(this::rival).forEach(findings::add);
         int inheriting = byNode.values().stream()
                 .mapToInt(ArchiveProgress::getInheritingReplicas)
                 .sum();
@@ -300,6 +301,17 @@ public record ArchiveDiagnosis(
                             "you may remove it, unless a fork still reads it, or you want to restore a time before "
                                     + time(former.getUntilMs())));
         }
+    }
+
+    private Finding rival(FormerFolder other) {
+        return new Finding(
+                Cause.ARCHIVE_RIVAL,
+                other.getWritten() ? Severity.WARNING : Severity.INFO,
+                "a second cluster with this cluster's id " + (other.getWritten() ? "writes" : "has written")
+                        + " into the folder " + other.getFolder() + " of the archive, so a restore of this one needs --source "
+                        + newest.getFolder().replace("/", ""),
+                List.of(),
+                "only one of the two may serve clients; if the other is a rehearsal, stop it and remove its folder");
     }
 
     /** The name of a kind of trouble, for programs. */

@@ -86,6 +86,8 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         /** A restored cluster or a fork still reads packs from the folder of its source. */
         ARCHIVE_INHERITED,
         ARCHIVE_FOLDER_UNUSED,
+        /** A second cluster with the same id has written into another folder of the bucket. */
+        ARCHIVE_RIVAL,
         TIERING_WAITS,
         REGISTRY_WITHOUT_LEADER,
         /** Leaders were lost five times in five minutes. Handovers do not count. */

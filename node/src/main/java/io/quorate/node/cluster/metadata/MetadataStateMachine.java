@@ -294,7 +294,7 @@ public final class MetadataStateMachine implements StateMachine {
      * @param restored the topics, with their new places
      * @param newest has the users and their rights, so that revoked ones stay out
      */
-    public Payload restoredAs(List<TopicState> restored, MetadataStateMachine newest, long atMillis) {
+    public Payload restoredAs(List<TopicState> restored, MetadataStateMachine newest, StoredArchive.Source source) {
         return RegistryCodec.encode(
                 nextGroupId,
                 newest.featureLevel(),
@@ -305,7 +305,7 @@ public final class MetadataStateMachine implements StateMachine {
                 Map.of(),
                 settings,
                 Maintenance.NONE,
-                withoutFolder(archive.toBuilder().setUntilMs(atMillis).build()),
+                withoutFolder(archive.toBuilder().setUntilMs(source.getAtMs()).build()).toBuilder().setSource(source).build(),
                 restores.allIn(0));
     }
 

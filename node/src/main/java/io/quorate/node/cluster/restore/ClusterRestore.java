@@ -4,6 +4,7 @@ package io.quorate.node.cluster.restore;
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.RestoreOrder;
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
@@ -60,11 +61,13 @@ public final class ClusterRestore {
     private final Path directory;
     private final RestorePoint.Workers workers;
     private final RestorePoint point;
+    private final Histories histories;
+    private final Holdings holdings;
+    private final List<Loss> losses;
 
     /** Those of the source, and of a cluster that has had the new id. */
     private final List<Folder> lives;
 
-    private final List<StorageException> passedOver = new ArrayList<>();
     /** The source's latest life. */
     private final Folder latest;
 
@@ -75,6 +78,7 @@ public final class ClusterRestore {
     private ClusterRestore(
             Disk disk,
             Path directory,
+            Histories histories,
             RestorePoint point,
             RestoreRequest request,
             RestorePoint.Workers workers,
@@ -84,20 +88,28 @@ public final class ClusterRestore {
         this.point = point;
         this.workers = workers;
         Folder folder = point.folder();
+        this.histories = histories;
+        holdings = new Holdings(point, request.reach().verifies(), workers);
+        losses = new ArrayList<>(holdings.losses());
         // The first receipts of a new cluster allow for wrong clocks, and so may state a time before its first entry.
-        if (point.cut(GroupName.METADATA.groupId()).lastIndex() == 0) {
+        if (!holdings.hasRegistry() && losses.isEmpty()) {
             throw new RecoveryRefusedException(
                     "the cluster did not exist yet at " + Instant.ofEpochMilli(point.millis()), "choose a later time");
         }
         String clusterId = request.clusterId().orElse(folder.clusterId());
-        lives = Folder.list(folder.bucket(), passedOver::add).stream()
+        lives = histories.all().stream().flatMap(each -> each.folder().stream())
                 .filter(life -> List.of(folder.clusterId(), clusterId).contains(life.clusterId()))
                 .toList();
-        latest = lives.stream()
-                .filter(life -> life.succeeds(folder))
-                .max(Comparator.comparingLong(Folder::untilMillis))
-                .orElse(folder);
-        newest = RegistryHistory.newest(latest);
+        latest = histories.latestAfter(folder);
+        List<MetadataStateMachine> replayed = new ArrayList<>();
+        Optional<StorageException> ofUsers = Intact.faultOf(() -> replayed.add(RegistryHistory.newest(latest)));
+        newest = ofUsers.isEmpty() ? replayed.get(0) : point.registry();
+        if (ofUsers.isPresent() && losses.stream().noneMatch(loss -> loss.group().equals(GroupName.METADATA))) {
+            losses.add(0, new Loss(GroupName.METADATA, 0, Loss.END, point.millis(), String.valueOf(ofUsers.get().getMessage())));
+        }
+        if (!losses.isEmpty() && !(request.reach().acceptsLoss() && holdings.hasRegistry())) {
+            throw holdings.refusal(losses, ofUsers.isEmpty());
+        }
 
         Map<NodeId, String> zones = new TreeMap<>();
         point.registry().nodes().values().stream()
@@ -113,8 +125,8 @@ public final class ClusterRestore {
         zones.keySet().retainAll(nodes);
         Placement placement = new Placement(nodes, new Zones(zones), List.of());
         Set<Long> pastRetention = Collections.synchronizedSet(new TreeSet<>());
-        workers.forEach(List.copyOf(point.cuts()), cut -> {
-            checkPacksExist(cut);
+        workers.forEach(holdings.groups(), group -> {
+            GroupCut cut = group.cut();
             point.registry()
                     .topic(cut.name().topic())
                     .filter(topic -> RestoredTopic.isPastRetention(cut, topic.settings(), nowMillis))
@@ -122,7 +134,7 @@ public final class ClusterRestore {
         });
         topics = point.registry().topics().values().stream()
                 .map(topic -> RestoredTopic.of(
-                        topic, point, placement, nodes.size(), pastRetention, request.liftsRetention()))
+                        topic, holdings, placement, nodes.size(), pastRetention, request.liftsRetention()))
                 .toList();
         order = RestoreOrder.newBuilder()
                 .setFolder(folder.id())
@@ -132,23 +144,6 @@ public final class ClusterRestore {
                 .addAllNodeIds(nodes.stream().map(NodeId::value).toList())
                 .setRequest(request.typed(folder.bucket().url()))
                 .build();
-    }
-
-    /** The restore does not read them. */
-    private void checkPacksExist(GroupCut cut) {
-        List<Pack> packs = cut.manifest().base().packs();
-        BucketShelf shelf = cut.log().shelf();
-        Set<Bucket.Entry> objects = new LinkedHashSet<>(packs.isEmpty() ? List.of() : shelf.entries(""));
-        for (Pack pack : packs) {
-            Location at = pack.location().orElseThrow();
-            if (!objects.contains(new Bucket.Entry(at.name(Pack.SUFFIX), pack.bytes()))) {
-                throw new RecoveryRefusedException(
-                        "the archive of " + cut.name().label() + " lacks " + shelf.keyOfPack(at) + ", or a part of it",
-                        "bring it back, or choose a time before " + Instant.ofEpochMilli(pack.minAppendMillis())
-                                + "; the archive begins at "
-                                + Instant.ofEpochMilli(point.folder().fromMillis()));
-            }
-        }
     }
 
     /** The restore that this request has finished in the directory; empty if it has not. */
@@ -181,20 +176,25 @@ public final class ClusterRestore {
             long nowMillis) {
         Optional<RestoreOrder> begun = begun(disk, directory, bucket, request).map(RestoredDirectory.Begun::order);
         OptionalLong at = begun.map(order -> OptionalLong.of(order.getAtMs())).orElse(request.atMillis());
-        Folder folder = begun.flatMap(order -> Folder.list(bucket).stream()
-                        .filter(life -> life.id() == order.getFolder())
-                        .findFirst())
-                .orElseGet(() -> Folder.choose(bucket, request.source().or(() -> ownId(bucket, request)), at));
-        return refusingDamage(
-                folder,
-                () -> new ClusterRestore(
-                        disk, directory, RestorePoint.find(folder, at, workers), request, workers, nowMillis));
+        Histories histories = new Histories(bucket, workers);
+        Optional<String> source = begun.map(order -> BucketShelf.nameOf(order.getFolder()))
+                .or(request::source)
+                .or(() -> ownId(histories, request));
+        Folder folder = histories.choose(source, at, request.reach().isPastReceipt());
+        return refusingDamage(folder, () -> {
+            boolean takesAll = request.reach().isPastReceipt() && request.at().isEmpty();
+            RestorePoint point = RestorePoint.find(
+                    folder,
+                    takesAll && at.isEmpty() ? OptionalLong.of(histories.lastEntryMillis(folder)) : at,
+                    new RestorePoint.Terms(true, takesAll || at.orElse(0) > folder.untilMillis(), takesAll),
+                    workers);
+            return new ClusterRestore(disk, directory, histories, point, request, workers, nowMillis);
+        });
     }
 
-    /** A rehearsal leaves a second cluster in the bucket. That must not change the command for a disaster. */
-    private static Optional<String> ownId(Bucket bucket, RestoreRequest request) {
-        return request.clusterId().filter(id -> Folder.list(bucket).stream()
-                .anyMatch(life -> life.clusterId().equals(id)));
+    /** A fork leaves a second cluster in the bucket. That must not change the command for a disaster. */
+    private static Optional<String> ownId(Histories histories, RestoreRequest request) {
+        return request.clusterId().filter(id -> histories.all().stream().anyMatch(life -> life.clusterId().equals(id)));
     }
 
     private static <T> T refusingDamage(Folder folder, Supplier<T> work) {
@@ -207,10 +207,7 @@ public final class ClusterRestore {
             }
             throw new RecoveryRefusedException(
                     "the archive cannot give that time back: " + fault.getMessage(),
-                    "`quorate archive verify` names all such objects; bring them back, or restore another time from "
-                            + Instant.ofEpochMilli(folder.fromMillis()) + " to "
-                            + Instant.ofEpochMilli(folder.untilMillis())
-                            + " into an empty directory");
+                    "repeat the command, which plans anew; `quorate archive verify` names all such objects in " + folder.name());
         }
     }
 
@@ -221,6 +218,49 @@ public final class ClusterRestore {
     /** By name, with the internal ones. */
     public List<RestoredTopic> topics() {
         return topics;
+    }
+
+    /** The folder that is restored. */
+    public History history() {
+        return histories.of(point.folder());
+    }
+
+    /** The folder from which the users and their rights come. */
+    public Folder folderOfUsers() {
+        return latest;
+    }
+
+    /** Empty unless the request accepts them. */
+    public List<Loss> losses() {
+        return List.copyOf(losses);
+    }
+
+    /** The faults of older packs whose records all come from other objects. */
+    public List<String> replaced() {
+        return holdings.groups().stream()
+                .flatMap(group -> group.faults().stream()
+                        .filter(fault -> group.losses().stream().noneMatch(loss -> loss.cause().equals(fault))))
+                .toList();
+    }
+
+    /** The size of the older records that the plan has not read. */
+    public long unreadBytes() {
+        return holdings.unreadBytes;
+    }
+
+    /** See {@link RestorePoint#isPastReceipt}. */
+    public boolean isPastReceipt() {
+        return point.isPastReceipt();
+    }
+
+    /** See {@link RestorePoint#behind}. */
+    public List<GroupName> behind() {
+        return point.behind();
+    }
+
+    /** Counts the partitions that would get more if the restore went past the last receipt. 0 for an earlier time. */
+    public long partitionsWithMore() {
+        return point.millis() == point.folder().untilMillis() ? point.partitionsWithMore() : 0;
     }
 
     public boolean isFork() {
@@ -234,7 +274,7 @@ public final class ClusterRestore {
 
     /** The faults of receipts in any folder. They may hide a later time, or a later life. */
     public List<StorageException> passedOver() {
-        return List.copyOf(passedOver);
+        return histories.faults();
     }
 
     /** The time of the source's newest receipt. */
@@ -276,18 +316,18 @@ public final class ClusterRestore {
                     order,
                     prng.nextLong() | 1,
                     life,
-                    into -> workers.forEach(List.copyOf(point.cuts()), cut -> write(into, cut, onCopied)));
+                    into -> workers.forEach(List.copyOf(point.cuts()), cut -> write(into, cut, random, onCopied)));
             return order;
         });
     }
 
-    private void write(RestoredDirectory into, GroupCut cut, LongConsumer onCopied) {
+    private void write(RestoredDirectory into, GroupCut cut, long random, LongConsumer onCopied) {
         long groupId = cut.name().groupId();
         try (GroupCopy copy = new GroupCopy(into, groupId)) {
             if (groupId == GroupName.METADATA.groupId()) {
                 copy.beginAt(registryAt(cut));
             } else {
-                copy.copy(cut, onCopied);
+                copy.copy(holdings.of(groupId), random, onCopied);
             }
         }
         into.keep(
@@ -305,7 +345,7 @@ public final class ClusterRestore {
                 new EntryId(point.folder().generation(), cut.lastIndex()),
                 0,
                 point.registry()
-                        .restoredAs(topics.stream().map(RestoredTopic::state).toList(), newest, point.millis()),
+                        .restoredAs(topics.stream().map(RestoredTopic::state).toList(), newest, StoredArchive.Source.newBuilder().setFolder(order.getFolder()).setAtMs(order.getAtMs()).build()),
                 new Membership(List.of(voter)).encode());
     }
 

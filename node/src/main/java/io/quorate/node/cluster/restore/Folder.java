@@ -9,6 +9,7 @@ import io.quorate.node.api.Breaks;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -39,9 +41,8 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
 
     /** @param onFault hears of each fault by which a folder ends earlier, or is left out */
     public static List<Folder> list(Bucket bucket, Consumer<StorageException> onFault) {
-        return bucket.list("", "").stream()
-                .filter(entry -> entry.name().matches("[0-9a-f]{16}/"))
-                .flatMap(entry -> read(bucket, HexFormat.fromHexDigitsToLong(entry.name(), 0, 16), onFault).stream())
+        return BucketShelf.foldersIn(bucket).stream()
+                .flatMap(id -> read(bucket, id, onFault).stream())
                 .sorted(Comparator.comparing(Folder::clusterId)
                         .thenComparingLong(Folder::generation)
                         .thenComparingLong(Folder::untilMillis))
@@ -55,11 +56,11 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
         });
     }
 
-    private static Optional<Folder> read(Bucket bucket, long id, Consumer<StorageException> onFault) {
+    static Optional<Folder> read(Bucket bucket, long id, Consumer<StorageException> onFault) {
         BucketShelf shelf = Receipt.shelfOf(bucket, id);
         List<Receipt> all = Receipt.list(shelf, 0);
         // A cluster claims its folder with a receipt before it writes anything else, and may have done so just now.
-        if (all.isEmpty() && hasGroups(bucket, id) && Receipt.list(shelf, 0).isEmpty()) {
+        if (all.isEmpty() && !groupIds(bucket, id).isEmpty() && Receipt.list(shelf, 0).isEmpty()) {
             onFault.accept(new BucketException(
                     Kind.MISSING, shelf.keyOf(""), "has no receipt, so this folder cannot be restored", null));
         }
@@ -79,77 +80,57 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
         return Optional.empty();
     }
 
-    private static boolean hasGroups(Bucket bucket, long id) {
+    /** The groups that have objects in a folder. */
+    static List<Long> groupIds(Bucket bucket, long id) {
         return bucket.list(BucketShelf.nameOf(id), "").stream()
-                .anyMatch(entry -> entry.name().matches("[0-9]{1,18}/"));
+                .filter(entry -> entry.name().matches("[0-9]{1,18}/"))
+                .map(entry -> Long.valueOf(entry.name().replace("/", "")))
+                .toList();
     }
 
-    /**
-     * Finds the latest life of a cluster that covers a time.
-     *
-     * @param source a cluster id or a folder; may be empty if the bucket has only one cluster
-     * @param atMillis empty for the latest time
-     * @throws RecoveryRefusedException if there is none, or if none is the latest
-     */
+    /** See {@link Histories#choose}. */
     public static Folder choose(Bucket bucket, Optional<String> source, OptionalLong atMillis) {
-        List<Folder> all = list(bucket);
-        if (all.isEmpty()) {
-            throw new RecoveryRefusedException(
-                    bucket.url() + " has no archive with a receipt",
-                    "give the archive.url of the cluster; `quorate archive verify` names damaged receipts");
-        }
-        List<String> clusters = all.stream().map(Folder::clusterId).distinct().toList();
-        List<Folder> lives = all.stream()
-                .filter(life -> source.map(List.of(life.clusterId(), life.name())::contains)
-                        .orElse(clusters.size() == 1))
-                .toList();
-        if (lives.isEmpty()) {
-            throw new RecoveryRefusedException(
-                    bucket.url() + " has the clusters " + String.join(", ", clusters),
-                    "name one of them with --source");
-        }
-        List<Folder> covering = lives.stream()
-                .filter(life -> atMillis.isEmpty() || life.covers(atMillis.getAsLong()))
-                .toList();
-        List<Folder> latest = covering.stream()
-                .filter(life -> covering.stream().noneMatch(other -> other.succeeds(life)))
-                .toList();
-        if (latest.size() > 1) {
-            throw new RecoveryRefusedException(
-                    bucket.url() + " has several histories of the cluster "
-                            + latest.get(0).clusterId(),
-                    "name the folder of one with --source: "
-                            + latest.stream()
-                                    .map(life -> life.name() + " " + life.times())
-                                    .collect(Collectors.joining(", or ")));
-        }
-        return latest.stream().findFirst().orElseThrow(() -> outside(atMillis.orElseThrow(), lives));
+        return new Histories(bucket, RestorePoint.Workers.ONE).choose(source, atMillis, false);
     }
 
-    /**
-     * Whether this life has taken the place of another. The same cluster id does not tell: nodes on empty disks found a cluster
-     * anew, and a source may outlive a trial of its restore.
-     */
-    boolean succeeds(Folder other) {
-        // A life on older disks knows nothing of the breaks since, so its generation may be lower.
-        boolean followsBreak = Breaks.lieBetween(0, generation())
-                && (generation() > other.generation() || fromMillis() > other.untilMillis());
-        return clusterId().equals(other.clusterId())
-                && untilMillis() > other.untilMillis()
-                && (followsBreak || last.getFormerFoldersList().contains(other.id));
+    /** The latest stamp among the entries that no receipt names, or else the time of the last receipt. Lists each group. */
+    public long lastEntryMillis(RestorePoint.Workers workers) {
+        Map<Long, Long> ends = new TreeMap<>();
+        last.getEndsList().forEach(end -> ends.put(end.getGroupId(), end.getIndex()));
+        AtomicLong latest = new AtomicLong(untilMillis());
+        workers.forEach(groupIds(bucket, id), groupId -> {
+            ArchivedLog log = logOf(groupId).inLastHistory();
+            // The pack of a new leader may have no stamp.
+            AtomicLong stamp = new AtomicLong();
+            List<ArchivedLog.Item> packs = log.packsByFirstIndex(ends.getOrDefault(groupId, 0L)).stream()
+                    .sorted(Comparator.comparingLong(pack -> -pack.at().lastIndex()))
+                    .toList();
+            for (int place = 0; place < packs.size() && stamp.get() == 0; place++) {
+                Location at = packs.get(place).at();
+                Intact.faultOf(() -> log.read(at.firstIndex(), at.lastIndex(), entry -> {
+                    stamp.accumulateAndGet(entry.timestampMillis(), Math::max);
+                    return true;
+                }));
+            }
+            latest.accumulateAndGet(stamp.get(), Math::max);
+        });
+        return latest.get();
     }
 
     public static RecoveryRefusedException outside(long atMillis, List<Folder> lives) {
         return new RecoveryRefusedException(
                 "the archive does not reach " + Instant.ofEpochMilli(atMillis),
-                "choose a time " + lives.stream().map(Folder::times).collect(Collectors.joining(", or ")));
+                "choose a time " + lives.stream().map(Folder::times).collect(Collectors.joining(", or "))
+                        + (lives.stream().anyMatch(life -> life.untilMillis() < atMillis)
+                                ? "; --past-receipt also takes the records that were archived after the last receipt"
+                                : ""));
     }
 
     public String name() {
         return HexFormat.of().toHexDigits(id);
     }
 
-    private String times() {
+    String times() {
         return "from " + Instant.ofEpochMilli(fromMillis()) + " to " + Instant.ofEpochMilli(untilMillis());
     }
 
@@ -174,14 +155,21 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
         return millis >= fromMillis() && millis <= untilMillis();
     }
 
-    /** The first receipt that covers a time; empty if none does yet. */
+    /** The first intact receipt that covers a time; empty if none does yet. */
     public Optional<ArchiveReceipt> receiptFor(long millis) {
         return millis == untilMillis()
                 ? Optional.of(last)
                 : receipts.stream()
                         .filter(receipt -> receipt.untilMillis() >= millis)
-                        .findFirst()
-                        .map(receipt -> receipt.get(Receipt.shelfOf(bucket, id)));
+                        .map(this::contentOf)
+                        .flatMap(Optional::stream)
+                        .findFirst();
+    }
+
+    private Optional<ArchiveReceipt> contentOf(Receipt receipt) {
+        return receipt.equals(receipts.get(receipts.size() - 1))
+                ? Optional.of(last)
+                : Intact.read(() -> receipt.get(Receipt.shelfOf(bucket, id)));
     }
 
     /**
@@ -194,7 +182,7 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
                 .toList();
         Map<Long, ArchivedEnd> ends = new TreeMap<>();
         for (Receipt receipt : before.subList(Math.max(0, before.size() - 2), before.size())) {
-            receipt.get(Receipt.shelfOf(bucket, id)).getEndsList().forEach(end -> ends.put(end.getGroupId(), end));
+            contentOf(receipt).ifPresent(found -> found.getEndsList().forEach(end -> ends.put(end.getGroupId(), end)));
         }
         return ends;
     }

@@ -3,6 +3,8 @@ package io.quorate.node.cluster.restore;
 
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.logstore.Snapshot;
+import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.cluster.archive.Receipt;
@@ -10,14 +12,18 @@ import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.DamagedBaseException;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.time.ClusterClock;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
@@ -42,7 +48,16 @@ final class LogCut {
         void apply(LogEntry entry, boolean isAhead);
     }
 
+    /**
+     * Where a scan begins.
+     *
+     * @param near the cut is no earlier than its last entry
+     * @param first the scan begins at its snapshot
+     */
+    private record Start(ArchivedLog log, ArchiveManifest near, ArchiveManifest first, Optional<Snapshot> snapshot) {}
+
     private final Folder folder;
+    private final RestorePoint.Terms terms;
     private final GroupName name;
     private final long atMillis;
     private final Optional<ArchivedEnd> vouched;
@@ -56,13 +71,20 @@ final class LogCut {
     private @Nullable ArchivedLog nearCut;
 
     private long index;
-    private long visitedIndex;
+    private EntryId visited = EntryId.NONE;
     private long stampMillis;
 
     /** The latest stamp of a wrong clock within the receipt's entries. The causes after those are near it. */
     private long wrongMillis;
 
     private boolean isAhead;
+    private boolean hasMore;
+
+    /** Why the log ends before the time; empty if it does not. */
+    private Optional<String> shortage = Optional.empty();
+
+    /** Present if the log ends even before the last entry of the manifest near the time. */
+    private Optional<GroupCut> remains = Optional.empty();
 
     /** By index, for the cut and each entry to which it may move. */
     private final NavigableMap<Long, Long> nextOffsets = new TreeMap<>();
@@ -74,6 +96,7 @@ final class LogCut {
      */
     LogCut(
             Folder folder,
+            RestorePoint.Terms terms,
             GroupName name,
             long atMillis,
             Optional<ArchiveReceipt> receipt,
@@ -81,6 +104,7 @@ final class LogCut {
             Optional<ArchivedEnd> vouchedBefore,
             long earlierIndex) {
         this.earlierIndex = earlierIndex;
+        this.terms = terms;
         this.name = name;
         this.atMillis = atMillis;
         this.vouched = vouched;
@@ -103,6 +127,16 @@ final class LogCut {
         return vouched.isPresent();
     }
 
+    /** Whether the log may lack causes of entries that other logs have. */
+    boolean mayEndEarly() {
+        return shortage.isPresent() || terms.isPastReceipt();
+    }
+
+    /** Whether the archive has entries that the receipt does not name. */
+    boolean hasMore() {
+        return hasMore;
+    }
+
     /**
      * During the scan: whether the present entry is early enough to be the cause of one that is stamped by the time. The archive
      * has all causes of such an entry too.
@@ -123,35 +157,63 @@ final class LogCut {
     /** @param reader empty if only the time counts */
     void scan(Optional<Reader> reader) {
         ArchivedLog all = folder.logOf(name.groupId());
-        ArchivedLog log = vouched.filter(end -> end.getIndex() > 0)
+        ArchivedLog listed = vouched.filter(end -> end.getIndex() > 0)
                 .map(end -> all.inHistoryOf(end.getTerm()))
                 .orElseGet(all::inLastHistory);
-        ArchiveManifest near = manifestNear(log);
-        index = near.base().lastEntry().index();
-        // The snapshot would hide effects whose causes lie after the time.
-        ArchiveManifest start = reader.map(any -> log.manifestNear(atMillis - NEAR_MILLIS, index))
-                .filter(earlier -> log.reachFrom(earlier.snapshotIndex()) >= index)
-                .or(() -> reader.flatMap(any -> log.oldestManifestFor(index)))
-                .orElse(near);
-        nextOffsets.put(start.snapshotIndex(), start.snapshotOffset());
-        reader.ifPresent(found -> log.snapshotOf(start).map(GroupLog::toGroup).ifPresent(found::restore));
-        long reach = log.reachFrom(start.snapshotIndex());
-        String place = log.shelf().keyOf("");
-        visitedIndex = start.snapshotIndex();
-        try {
-            log.read(start.snapshotIndex() + 1, reach, entry -> visit(entry, reader));
-        } catch (DamagedBaseException damage) {
-            reach = visitedIndex;
-            place = damage.getMessage();
-        }
-        nearCut = log.only(at -> at.lastIndex() >= near.snapshotIndex() && at.firstIndex() <= visitedIndex);
-        long needed = vouched.map(ArchivedEnd::getIndex).orElseGet(() -> knownEndOf(log));
+        List<Start> usual = new ArrayList<>();
+        Optional<StorageException> ofStart = Intact.faultOf(() -> usual.add(startIn(listed, reader)));
+        // An older manifest leads to the same state, if its tail is there.
+        Start start = ofStart.isEmpty() ? usual.get(0) : startIn(Intact.manifestsOf(listed), reader);
+        ArchivedLog log = start.log();
+        long firstIndex = start.first().snapshotIndex();
+        index = start.near().base().lastEntry().index();
+        nextOffsets.put(firstIndex, start.first().snapshotOffset());
+        reader.ifPresent(found -> start.snapshot().map(GroupLog::toGroup).ifPresent(found::restore));
+        visited = start.snapshot().map(Snapshot::last).orElse(EntryId.NONE);
+        Optional<StorageException> ofTail =
+                Intact.faultOf(() -> log.read(firstIndex + 1, log.reachFrom(firstIndex), entry -> visit(entry, reader)));
+        long reach = ofTail.isPresent() ? visited.index() : log.reachFrom(firstIndex);
+        nearCut = log.only(at -> at.lastIndex() >= start.near().snapshotIndex() && at.firstIndex() <= visited.index());
+        long needed = vouched.map(ArchivedEnd::getIndex).orElseGet(() -> knownEndOf(listed));
+        hasMore = listed.highestIndex() > needed;
         if (reach < index || (reach < needed && stampMillis <= atMillis)) {
-            throw new RecoveryRefusedException(
-                    "the archive of " + name.label() + " lacks the entries after index " + reach + ", in " + place,
-                    "choose a time " + (stampMillis > 0 ? "before " + Instant.ofEpochMilli(stampMillis) + ", or " : "")
-                            + afterGap(log));
+            Optional<StorageException> fault = ofStart.or(() -> ofTail);
+            if (!terms.takesShortLogs()) {
+                throw ofStart.or(() -> ofTail.filter(BucketException.class::isInstance))
+                        .map(RuntimeException.class::cast)
+                        .orElseGet(() -> refusal(log, reach, fault));
+            }
+            shortage = Optional.of(fault.map(StorageException::getMessage)
+                    .orElse(log.shelf().keyOf("") + " has no pack with index " + (reach + 1)));
+            if (reach < index) {
+                index = reach;
+                remains = Optional.of(remainsOf(log, start.near()));
+            }
         }
+    }
+
+    private Start startIn(ArchivedLog log, Optional<Reader> reader) {
+        ArchiveManifest near = manifestNear(log);
+        long lastIndex = near.base().lastEntry().index();
+        Optional<Snapshot> snapshot = log.snapshotOf(near);
+        // The snapshot would hide effects whose causes lie after the time.
+        return reader.map(any -> log.manifestNear(atMillis - NEAR_MILLIS, lastIndex))
+                .filter(earlier -> log.reachFrom(earlier.snapshotIndex()) >= lastIndex)
+                .or(() -> reader.flatMap(any -> log.oldestManifestFor(lastIndex)))
+                .filter(earlier -> !earlier.equals(near) && Intact.hasTail(log, earlier, near.snapshotIndex()))
+                .map(earlier -> new Start(log, near, earlier, log.snapshotOf(earlier)))
+                .orElse(new Start(log, near, near, snapshot));
+    }
+
+    /** The base keeps its records if the log reaches its floor. It may know of later trims and outcomes than the log. */
+    private GroupCut remainsOf(ArchivedLog log, ArchiveManifest near) {
+        Manifest base = near.base();
+        Optional<ArchiveManifest> manifest = base.floor() <= nextOffset() && base.floorEntry().index() <= index
+                ? Optional.of(near.withBase(base.successor(base.name(), visited)))
+                : Intact.read(() -> Intact.manifestsOf(log).manifestFor(index))
+                        .filter(older -> Intact.hasTail(log, older, index));
+        return manifest.map(found -> new GroupCut(name, log, found, index, nextOffset(), isVouched()))
+                .orElse(new GroupCut(name, log, ArchiveManifest.NONE, 0, 0, isVouched()));
     }
 
     /** A list cannot show that the last packs are missing. Only a break may have taken back what a receipt has named. */
@@ -166,11 +228,26 @@ final class LogCut {
                         .orElse(0L));
     }
 
-    private String afterGap(ArchivedLog log) {
-        long wholeSinceMillis = log.newestManifest().wholeSinceMillis();
-        return wholeSinceMillis > atMillis
-                ? "from " + Instant.ofEpochMilli(wholeSinceMillis) + " on"
-                : "bring back the missing or damaged objects, which `quorate archive verify` names";
+    private RecoveryRefusedException refusal(ArchivedLog log, long reach, Optional<StorageException> fault) {
+        List<String> times = new ArrayList<>();
+        if (stampMillis > folder.fromMillis()) {
+            times.add("before " + Instant.ofEpochMilli(stampMillis));
+        }
+        wholeAgainMillis(log, reach).ifPresent(millis -> times.add("from " + Instant.ofEpochMilli(millis) + " on"));
+        return new RecoveryRefusedException(
+                "the archive of " + name.label() + " lacks the entries after index " + reach + ", in "
+                        + fault.map(StorageException::getMessage).orElse(log.shelf().keyOf("")),
+                (times.isEmpty() ? "" : "choose a time " + String.join(", or ", times) + "; or ")
+                        + "bring back the missing or damaged objects, which `quorate archive verify` names");
+    }
+
+    /** The time of the first manifest whose tail begins after this index. */
+    static Optional<Long> wholeAgainMillis(ArchivedLog log, long reach) {
+        return log.items().stream()
+                .filter(item -> item.isManifest() && item.at().firstIndex() > reach)
+                .flatMap(item -> Intact.read(() -> ArchiveManifest.get(log.shelf(), item.name())).stream())
+                .map(ArchiveManifest::madeMillis)
+                .findFirst();
     }
 
     /** By a clock that is behind, even a manifest beyond the receipt was made in time. Its causes may not be archived. */
@@ -189,7 +266,6 @@ final class LogCut {
     }
 
     private boolean visit(LogEntry entry, Optional<Reader> reader) {
-        visitedIndex = entry.index();
         boolean isVouched = entry.index() <= vouched.map(ArchivedEnd::getIndex).orElse(0L);
         if (vouched.filter(end -> end.getIndex() == entry.index() && end.getTerm() != entry.term())
                 .isPresent()) {
@@ -199,6 +275,7 @@ final class LogCut {
                     "has entry " + entry.id() + ", and its receipt names another",
                     null);
         }
+        visited = entry.id();
         // An entry that Raft has added, or that a wrong clock has stamped, counts as appended with the one before.
         boolean isStamped = entry.timestampMillis() > 0
                 && entry.index() > earlierIndex
@@ -223,14 +300,25 @@ final class LogCut {
                         <= (isVouched ? ClusterClock.FUTURE_MILLIS : NEAR_MILLIS);
     }
 
+    private long nextOffset() {
+        return Objects.requireNonNull(nextOffsets.floorEntry(index)).getValue();
+    }
+
     GroupCut result() {
         ArchivedLog log = Objects.requireNonNull(nearCut);
-        return new GroupCut(
-                name,
-                log,
-                log.manifestFor(index),
-                index,
-                Objects.requireNonNull(nextOffsets.floorEntry(index)).getValue(),
-                vouched.isPresent());
+        return remains.or(() -> Intact.read(() -> resultIn(log))).orElseGet(() -> resultIn(Intact.manifestsOf(log)));
+    }
+
+    private GroupCut resultIn(ArchivedLog log) {
+        GroupCut cut = new GroupCut(name, log, log.manifestFor(index), index, nextOffset(), vouched.isPresent());
+        // The scan may have begun at another one.
+        cut.snapshot();
+        return cut;
+    }
+
+    /** Empty if the result has all that the time asks for. */
+    Optional<Loss> lossOf(GroupCut result) {
+        return shortage.map(cause ->
+                new Loss(name, result.nextOffset(), Loss.END, result.lastIndex() == 0 ? 0 : stampMillis, cause));
     }
 }

@@ -46,7 +46,10 @@ public final class RegistryHistory {
     /** The registry with all entries that the folder has, also those after the last receipt. */
     public static MetadataStateMachine newest(Folder folder) {
         ArchivedLog log = logOf(folder);
-        return replay(log, List.of(log.newestManifest())).registry;
+        long needed = Math.max(log.highestIndex(), folder.last().getEnds(0).getIndex());
+        return Intact.read(() -> replay(log, List.of(log.newestManifest()), needed))
+                .orElseGet(() -> replay(log, List.of(Intact.manifestsOf(log).newestManifest()), needed))
+                .registry;
     }
 
     /** The deletions that the folder has, the oldest first. */
@@ -63,14 +66,14 @@ public final class RegistryHistory {
                 reach = log.reachFrom(manifest.at().firstIndex());
             }
         }
-        return replay(log, starts).deleted;
+        return replay(log, starts, log.highestIndex()).deleted;
     }
 
     private static ArchivedLog logOf(Folder folder) {
         return folder.logOf(GroupName.METADATA.groupId()).inHistoryOf(folder.generation());
     }
 
-    private static RegistryHistory replay(ArchivedLog log, List<ArchiveManifest> starts) {
+    private static RegistryHistory replay(ArchivedLog log, List<ArchiveManifest> starts, long neededIndex) {
         RegistryHistory history = new RegistryHistory();
         long reach = 0;
         for (ArchiveManifest start : starts) {
@@ -83,7 +86,7 @@ public final class RegistryHistory {
                 return true;
             });
         }
-        if (reach < log.highestIndex()) {
+        if (reach < neededIndex) {
             throw new BucketException(
                     ArchiveTrouble.Kind.MISSING, log.shelf().keyOf(""), "has no pack with index " + (reach + 1), null);
         }

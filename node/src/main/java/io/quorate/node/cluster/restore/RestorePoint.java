@@ -3,6 +3,7 @@ package io.quorate.node.cluster.restore;
 
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.api.TransactionApi;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
@@ -47,6 +48,17 @@ public final class RestorePoint {
         };
 
         <T> void forEach(List<T> all, Consumer<T> work);
+    }
+
+    /**
+     * How much less than a whole state is good enough. Either may tear transactions.
+     *
+     * @param takesShortLogs whether a log ends at an entry that the archive lacks; see {@link #losses}
+     * @param isPastReceipt whether no receipt covers the time, so that each log ends where its archive does
+     * @param takesAll whether the logs keep all entries, whatever their stamps
+     */
+    record Terms(boolean takesShortLogs, boolean isPastReceipt, boolean takesAll) {
+        static final Terms EXACT = new Terms(false, false, false);
     }
 
     /** Follows the registry past its cut, to learn the groups that are created there. */
@@ -97,6 +109,7 @@ public final class RestorePoint {
 
     private final Folder folder;
     private final long millis;
+    private final Terms terms;
     private final Optional<ArchiveReceipt> receipt;
 
     /** By group id. */
@@ -108,20 +121,26 @@ public final class RestorePoint {
     private final Map<Long, GroupCut> cuts = new TreeMap<>();
     private final MetadataStateMachine registry;
     private final Causes causes;
+    private final List<Loss> losses;
+    private final long partitionsWithMore;
 
     /** Null until a group lacks an end in {@link #ends}. */
     private @Nullable Map<Long, ArchivedEnd> endsBefore;
 
     /** @param ending the groups of a topic that was deleted at this time. They keep all that they have */
     private RestorePoint(
-            Folder folder, long millis, Predicate<GroupName> isWanted, List<GroupName> ending, Workers workers) {
+            Folder folder, long millis, Terms terms, Predicate<GroupName> isWanted, List<GroupName> ending, Workers workers) {
         this.folder = folder;
         this.millis = millis;
-        this.receipt = folder.receiptFor(millis);
+        this.terms = terms;
+this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(millis);
         receipt.ifPresent(found -> found.getEndsList().forEach(end -> ends.put(end.getGroupId(), end)));
         if (millis == folder.untilMillis()) {
             folder.receiptFromFuture().ifPresent(found -> found.getEndsList()
                     .forEach(end -> earlierIndexes.put(end.getGroupId(), end.getIndex())));
+        }
+        if (terms.isPastReceipt() && millis >= folder.last().getWrittenMs()) {
+            folder.last().getEndsList().forEach(end -> earlierIndexes.put(end.getGroupId(), end.getIndex()));
         }
         LogCut ofRegistry = cutOf(GroupName.METADATA);
         Groups groups = new Groups();
@@ -137,7 +156,7 @@ public final class RestorePoint {
         names.forEach(name -> logs.put(
                 name.groupId(),
                 ending.contains(name)
-                        ? new LogCut(folder, name, Long.MAX_VALUE, receipt, Optional.empty(), endBefore(name), 0)
+                        ? new LogCut(folder, terms, name, Long.MAX_VALUE, receipt, Optional.empty(), endBefore(name), 0)
                         : cutOf(name)));
         causes = new Causes(List.copyOf(logs.values()), folder.fromMillis(), workers);
         for (LogCut log : logs.values()) {
@@ -158,6 +177,13 @@ public final class RestorePoint {
                                 || registry.nameOf(log.name().groupId()).isPresent())
                         .toList(),
                 log -> found.put(log.name().groupId(), log.result()));
+        partitionsWithMore = logs.values().stream()
+                .filter(log -> log.hasMore() && InternalTopic.holdsRecords(log.name().topic()))
+                .count();
+        logs.put(first.name().groupId(), ofRegistry);
+        losses = cuts.values().stream()
+                .flatMap(cut -> Objects.requireNonNull(logs.get(cut.name().groupId())).lossOf(cut).stream())
+                .toList();
     }
 
     private LogCut cutOf(GroupName name) {
@@ -167,8 +193,9 @@ public final class RestorePoint {
                         .map(found -> ArchivedEnd.getDefaultInstance()));
         return new LogCut(
                 folder,
+                terms,
                 name,
-                millis,
+                terms.takesAll() ? Long.MAX_VALUE : millis,
                 receipt,
                 end,
                 end.isPresent() ? Optional.empty() : endBefore(name),
@@ -177,7 +204,7 @@ public final class RestorePoint {
 
     private Optional<ArchivedEnd> endBefore(GroupName name) {
         if (endsBefore == null) {
-            endsBefore = folder.endsBefore(millis);
+            endsBefore = folder.endsBefore(terms.isPastReceipt() ? Long.MAX_VALUE : millis);
         }
         return Optional.ofNullable(endsBefore.get(name.groupId()));
     }
@@ -188,14 +215,18 @@ public final class RestorePoint {
      * @param atMillis empty for the time of the last receipt
      */
     public static RestorePoint find(Folder folder, OptionalLong atMillis, Workers workers) {
-        if (atMillis.isPresent() && !folder.covers(atMillis.getAsLong())) {
+        return find(folder, atMillis, Terms.EXACT, workers);
+    }
+
+    static RestorePoint find(Folder folder, OptionalLong atMillis, Terms terms, Workers workers) {
+        if (atMillis.isPresent() && !terms.isPastReceipt() && !folder.covers(atMillis.getAsLong())) {
             throw Folder.outside(atMillis.getAsLong(), List.of(folder));
         }
         int last = folder.receipts().size() - 1;
         for (int back = 0; ; back++) {
             long millis = atMillis.orElse(folder.receipts().get(last - back).untilMillis());
             try {
-                return new RestorePoint(folder, millis, any -> true, List.of(), workers);
+                return new RestorePoint(folder, millis, terms, any -> true, List.of(), workers);
             } catch (Causes.Lacking lacking) {
                 if (atMillis.isPresent() || back == Math.min(last, ArchiveSetup.LAST_RECEIPTS - 1)) {
                     throw torn(millis, lacking);
@@ -237,6 +268,7 @@ public final class RestorePoint {
             return new RestorePoint(
                     folder,
                     millis,
+                    Terms.EXACT,
                     isWanted.or(name -> name.topic().equals(TransactionApi.TOPIC)),
                     ending,
                     Workers.ONE);
@@ -258,6 +290,29 @@ public final class RestorePoint {
 
     public long millis() {
         return millis;
+    }
+
+    /** Whether the logs were taken as far as they go, because no receipt covers the time. */
+    public boolean isPastReceipt() {
+        return terms.isPastReceipt();
+    }
+
+    /** Some of the partitions that are known to have held the receipts back, if the time is past the last one. */
+    public List<GroupName> behind() {
+        return registry.archive().getLateGroupIdsList().stream()
+                .filter(groupId -> isPastReceipt() && cuts.containsKey(groupId))
+                .flatMap(groupId -> registry.nameOf(groupId).stream())
+                .toList();
+    }
+
+    /** The logs that end before the time. */
+    List<Loss> losses() {
+        return losses;
+    }
+
+    /** Counts the partitions of which the archive has more than the receipt names. */
+    long partitionsWithMore() {
+        return partitionsWithMore;
     }
 
     /** The registry at its cut. */

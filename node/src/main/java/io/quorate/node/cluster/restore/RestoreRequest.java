@@ -22,7 +22,24 @@ public record RestoreRequest(
         Optional<Time> at,
         List<Integer> nodes,
         Optional<String> clusterId,
-        boolean liftsRetention) {
+        boolean liftsRetention,
+        Reach reach) {
+
+    /**
+     * How a restore treats an archive that is not whole.
+     *
+     * @param acceptsLoss whether it goes on without the records that no object has
+     * @param isPastReceipt whether it also takes the records that were archived after the last receipt
+     * @param verifies whether it reads all older records, however many they are
+     */
+    public record Reach(boolean acceptsLoss, boolean isPastReceipt, boolean verifies) {
+        public static final Reach EXACT = new Reach(false, false, false);
+    }
+
+    public RestoreRequest(
+            Optional<String> source, Optional<Time> at, List<Integer> nodes, Optional<String> clusterId, boolean liftsRetention) {
+        this(source, at, nodes, clusterId, liftsRetention, Reach.EXACT);
+    }
 
     /** @param typed identifies the time when the command is repeated, because "15m" moves on */
     public record Time(long millis, String typed) {}
@@ -45,6 +62,7 @@ public record RestoreRequest(
         return at.map(time -> OptionalLong.of(time.millis())).orElse(OptionalLong.empty());
     }
 
+    /** Without the options that an interrupted restore may get when it is repeated. */
     String typed(String url) {
         return url
                 + source.map(id -> " --source " + id).orElse("")
@@ -53,6 +71,7 @@ public record RestoreRequest(
                         ? ""
                         : nodes.stream().map(String::valueOf).collect(Collectors.joining(",", " --nodes ", "")))
                 + clusterId.map(id -> " --cluster-id " + id).orElse("")
-                + (liftsRetention ? " --lift-retention" : "");
+                + (liftsRetention ? " --lift-retention" : "")
+                + (reach.isPastReceipt() ? " --past-receipt" : "");
     }
 }

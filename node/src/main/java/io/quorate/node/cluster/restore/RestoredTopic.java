@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *
  * @param state with its places on the new nodes
  * @param formerReplicas its replication factor in the source
- * @param records also those that are aborted, or trimmed since the last manifest
+ * @param records also those that are aborted, lost from a base, or trimmed since the last manifest
  * @param copiedBytes the entries that go into the directory
  * @param packBytes the packs that stay in the bucket at first
  * @param isPastRetention whether the source's {@code retention.ms} would delete some of the records at once
@@ -39,13 +39,14 @@ public record RestoredTopic(
     /** @param pastRetention the group ids for which {@link #isPastRetention(GroupCut, TopicSettings, long)} holds */
     static RestoredTopic of(
             TopicState topic,
-            RestorePoint point,
+            Holdings holdings,
             Placement placement,
             int nodes,
             Set<Long> pastRetention,
             boolean lifts) {
+        RestorePoint point = holdings.point;
         List<GroupCut> cuts = topic.partitions().stream()
-                .map(partition -> point.cut(partition.groupId()))
+                .map(partition -> holdings.of(partition.groupId()).cut())
                 .toList();
         boolean isPast =
                 cuts.stream().anyMatch(cut -> pastRetention.contains(cut.name().groupId()));
@@ -59,7 +60,7 @@ public record RestoredTopic(
                 cuts.stream().mapToLong(RestoredTopic::tailBytesOf).sum(),
                 cuts.stream().mapToLong(cut -> cut.manifest().base().bytes()).sum(),
                 isPast,
-                !cuts.stream().allMatch(GroupCut::isVouched),
+                !point.isPastReceipt() && !cuts.stream().allMatch(GroupCut::isVouched),
                 point.registry().restores().unfinished(topic.name()).isPresent());
     }
 

@@ -44,8 +44,6 @@ public final class Verification {
         void onGap(long groupId, long untilMillis);
     }
 
-    private static final int PIECE_BYTES = 4 << 20;
-
     private final Folder folder;
     private final Listener listener;
 
@@ -80,9 +78,7 @@ public final class Verification {
                                         end.getGroupId(), end, (one, other) -> isLater(one, other) ? one : other));
                     }
                 }));
-        folder.bucket().list(BucketShelf.nameOf(folder.id()), "").stream()
-                .filter(entry -> entry.name().matches("[0-9]{1,18}/"))
-                .map(entry -> Long.valueOf(entry.name().replace("/", "")))
+        Folder.groupIds(folder.bucket(), folder.id())
                 .forEach(groupId -> ends.putIfAbsent(
                         groupId, ArchivedEnd.newBuilder().setGroupId(groupId).build()));
         workers.forEach(List.copyOf(ends.values()), verification::checkGroup);
@@ -168,20 +164,7 @@ public final class Verification {
     }
 
     private void readPack(BucketShelf shelf, Location at, StepName step, int part, long bytes) {
-        Path path = shelf.pathOf(at.name(Pack.SUFFIX));
-        ByteBuffer piece = ByteBuffer.allocate(0);
-        try (Shelf.Download download = shelf.open(at, bytes)) {
-            for (long position = 0; position < bytes; position += PIECE_BYTES) {
-                int length = (int) Math.min(PIECE_BYTES, bytes - position);
-                piece = FileCopy.verify(Pack.nameOf(step, part), path, download, position, length)
-                        .asReadOnlyBuffer();
-                listener.onRead(length);
-            }
-        }
-        // Only the list tells the size of a pack of the tail.
-        if (!Pack.endsWithRow(piece, step, bytes)) {
-            throw new DamagedBaseException(path, bytes, "the object ends too early", null);
-        }
+        Intact.readPack(shelf, at, step, part, bytes, listener::onRead);
     }
 
     private void lacks(BucketShelf shelf, long reach) {

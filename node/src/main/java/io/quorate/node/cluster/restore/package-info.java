@@ -3,7 +3,8 @@
  * What does the archive give back for a time?
  *
  * <p>Read {@link io.quorate.node.cluster.restore.RestorePoint} first. {@code LogCut} cuts each log at the time, and
- * {@code Causes} moves the cuts until each transaction is whole. {@link
+ * {@code Causes} moves the cuts until each transaction is whole. {@code Histories} chooses the folder, and {@code Holdings}
+ * finds substitutes for lost objects. {@link
  * io.quorate.node.cluster.restore.ClusterRestore} writes a data directory from that. All calls block.
  */
 @NullMarked

@@ -88,7 +88,7 @@ public record ArchiveManifest(
         return item -> steps.contains(item.at().step()) || item.name().equals(snapshotName);
     }
 
-    ArchiveManifest withBase(Manifest other) {
+    public ArchiveManifest withBase(Manifest other) {
         return new ArchiveManifest(other, snapshot, snapshotOffset, madeMillis, wholeSinceMillis, ancestors);
     }
 

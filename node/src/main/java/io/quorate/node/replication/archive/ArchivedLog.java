@@ -2,8 +2,10 @@
 package io.quorate.node.replication.archive;
 
 import io.quorate.logstore.Snapshot;
+import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.base.EntryCursor;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
@@ -26,7 +28,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The objects in the folder of one group, as one list has shown them. Packs may overlap. A missing or damaged object is a
+ * The objects in the folder of one group, as one list has shown them. Packs may overlap. An entry that no pack has intact is a
  * {@link StorageException}, and never skipped. Blocks.
  */
 public final class ArchivedLog {
@@ -211,25 +213,27 @@ public final class ArchivedLog {
 
     /**
      * Reads the entries between two indexes, inclusive, until the visitor returns false. Of two packs it takes the later: a
-     * leader that has lost entries archives their indexes again.
+     * leader that has lost entries archives their indexes again. If that pack is damaged, it goes on in the other.
      */
     public void read(long fromIndex, long toIndex, Predicate<LogEntry> visitor) {
         Deque<Item> ahead = new ArrayDeque<>(packsByFirstIndex(fromIndex - 1));
         PriorityQueue<Item> begun = new PriorityQueue<>(
                 Comparator.comparing((Item item) -> item.at().step()).reversed());
         long term = 0;
+        StorageException damage = null;
         for (long index = fromIndex; index <= toIndex; ) {
             while (!ahead.isEmpty() && ahead.element().at().firstIndex() <= index) {
                 begun.add(ahead.remove());
             }
             Item pack = begun.poll();
             if (pack == null) {
-                throw missing("no pack with index " + index);
+                throw damage == null ? missing("no pack with index " + index) : damage;
             }
             long last = Math.min(toIndex, lastIndexOf(pack, ahead));
             if (last < index) {
                 continue;
             }
+            boolean isVisiting = false;
             try (EntryCursor cursor =
                     new EntryCursor(pack.at(), shelf.pathOf(pack.name()), shelf.open(pack.at(), pack.bytes()))) {
                 for (long skipped = pack.at().firstIndex(); skipped < index; skipped++) {
@@ -241,12 +245,19 @@ public final class ArchivedLog {
                         throw missing("no pack with index " + index + " that follows generation " + term);
                     }
                     term = entry.term();
+                    isVisiting = true;
                     if (!visitor.test(entry)) {
                         return;
                     }
+                    isVisiting = false;
                 }
+                begun.add(pack);
+            } catch (DamagedBaseException fault) {
+                if (isVisiting) {
+                    throw fault;
+                }
+                damage = fault;
             }
-            begun.add(pack);
         }
     }
 

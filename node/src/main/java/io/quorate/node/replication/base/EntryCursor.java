@@ -18,6 +18,7 @@ public final class EntryCursor implements AutoCloseable {
     private long position = Blocks.HEAD_BYTES;
     private long index;
     private boolean wasAborted;
+    private int aheadBytes = AHEAD_BYTES;
 
     /** @param at of a pack that was made from the log */
     public EntryCursor(Location at, Path path, Shelf.Download download) {
@@ -28,7 +29,17 @@ public final class EntryCursor implements AutoCloseable {
 
     /** Call it once for each index of the pack. The payload shares its bytes with the next few MiB. */
     public LogEntry next() {
-        return next(aheadTo());
+        while (true) {
+            try {
+                return next(aheadTo());
+            } catch (DamagedBaseException damage) {
+                if (aheadBytes == 0) {
+                    throw damage;
+                }
+                // The damage may lie after this entry.
+                aheadBytes = aheadBytes > Blocks.BYTES ? aheadBytes / 8 : 0;
+            }
+        }
     }
 
     /** Reads only the blocks of the next entry. If one is damaged, the cursor stays before that entry. */
@@ -66,7 +77,7 @@ public final class EntryCursor implements AutoCloseable {
     }
 
     private long aheadTo() {
-        return Math.min(contentBytes, position + AHEAD_BYTES);
+        return Math.min(contentBytes, position + aheadBytes);
     }
 
     @Override

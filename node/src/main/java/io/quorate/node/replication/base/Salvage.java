@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -44,16 +45,21 @@ public final class Salvage {
     private final Shelf shelf;
     private final StepName name;
     private final Marker marker;
-    private Function<Pack, Shelf.Download> source;
+    private BiConsumer<Pack, Visitor> source;
     private int parts;
     private long firstLostOffset = Pack.NO_OFFSET;
     private long nextLostOffset;
 
     public Salvage(Shelf shelf, StepName name, Marker marker) {
+        this(shelf, name, marker, (pack, visitor) -> walk(shelf, pack, visitor));
+    }
+
+    /** @param source reads a damaged pack that is not on the shelf, as {@link #walk} does */
+    public Salvage(Shelf shelf, StepName name, Marker marker, BiConsumer<Pack, Visitor> source) {
+        this.source = source;
         this.shelf = shelf;
         this.name = name;
         this.marker = marker;
-        this.source = shelf::open;
     }
 
     /** A name that is higher than all on the shelf, and has at least this generation. */
@@ -97,7 +103,7 @@ public final class Salvage {
      * @param remains opens a pack of the bucket. Only the faults of the object itself may count as damage
      */
     public Manifest withoutRemote(List<Pack> lost, Manifest manifest, Function<Pack, Shelf.Download> remains) {
-        source = pack -> pack.isLocal() ? shelf.open(pack) : remains.apply(pack);
+        source = (pack, visitor) -> walk(shelf, pack, pack.isLocal() ? shelf::open : remains, visitor);
         Set<Pack> replaced = new LinkedHashSet<>(lost);
         List<Pack> packs = new ArrayList<>();
         for (int at = manifest.packs().size() - 1; at >= 0; at--) {
@@ -205,6 +211,11 @@ public final class Salvage {
         walk(() -> new PackReader(shelf, pack), pack, visitor);
     }
 
+    /** @param open gives the bytes of the pack in place of the shelf */
+    public static void walk(Shelf shelf, Pack pack, Function<Pack, Shelf.Download> open, Visitor visitor) {
+        walk(() -> new PackReader(pack, new BlockReader(pack.name(), shelf.pathOf(pack.name()), open.apply(pack))), pack, visitor);
+    }
+
     private static void walk(Supplier<PackReader> open, Pack pack, Visitor visitor) {
         long offset = pack.baseOffset();
         try (PackReader reader = unlessDamaged(open).orElse(null)) {
@@ -255,11 +266,7 @@ public final class Salvage {
 
     private Optional<Pack> copy(Pack pack, long fromOffset, long toOffset, long generation) {
         try (Copy copy = new Copy(fromOffset, toOffset, generation, pack.maxAppendMillis(), pack.isVerbatim())) {
-            walk(
-                    () -> new PackReader(
-                            pack, new BlockReader(pack.name(), shelf.pathOf(pack.name()), source.apply(pack))),
-                    pack,
-                    copy);
+            source.accept(pack, copy);
             return copy.finish();
         }
     }

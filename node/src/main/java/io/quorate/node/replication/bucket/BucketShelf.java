@@ -38,6 +38,14 @@ public record BucketShelf(Bucket bucket, long folder, String group) implements S
         return HexFormat.of().toHexDigits(folder) + "/";
     }
 
+    /** The folders of all lives of all clusters. Blocks. */
+    public static List<Long> foldersIn(Bucket bucket) {
+        return bucket.list("", "").stream()
+                .filter(entry -> entry.name().matches("[0-9a-f]{16}/"))
+                .map(entry -> HexFormat.fromHexDigitsToLong(entry.name(), 0, 16))
+                .toList();
+    }
+
     public String keyOf(String name) {
         return nameOf(folder) + group + "/" + name;
     }

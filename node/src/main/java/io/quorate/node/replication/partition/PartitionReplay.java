@@ -5,6 +5,7 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.transaction.AbortedRange;
 import io.quorate.node.replication.transaction.Marker;
 import io.quorate.node.replication.transaction.TransactionTable;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
@@ -53,6 +54,15 @@ public final class PartitionReplay {
     /** The state for a snapshot. */
     public Payload state() {
         return machine.freeze().encode();
+    }
+
+    /** The ranges in an entry that {@link TransactionTable.Page} names. Empty if an accepted loss has replaced it. */
+    public static Optional<List<AbortedRange>> pageIn(LogEntry entry) {
+        return entry.type() == EntryType.COMMAND
+                        && PartitionCodec.decodeCommand(entry.payload()) instanceof MarkerCommand command
+                        && command.marker() instanceof Marker.AbortPage page
+                ? Optional.of(page.ranges())
+                : Optional.empty();
     }
 
     public TransactionTable transactions() {

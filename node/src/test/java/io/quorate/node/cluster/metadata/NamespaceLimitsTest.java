@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicSettings;
@@ -242,7 +243,7 @@ class NamespaceLimitsTest {
                 List.of())));
         Namespace row = registry.access().namespaces().of("shop.a").orElseThrow();
 
-        for (Payload state : List.of(registry.freeze().encode(), registry.restoredAs(List.of(), registry, 1))) {
+        for (Payload state : List.of(registry.freeze().encode(), registry.restoredAs(List.of(), registry, StoredArchive.Source.getDefaultInstance()))) {
             MetadataStateMachine reader = new MetadataStateMachine((id, outcome) -> {});
             reader.restore(new GroupSnapshot(new EntryId(1, 9), 0, state, Payload.EMPTY));
             assertEquals(List.of(row), List.copyOf(reader.access().namespaces().all()));

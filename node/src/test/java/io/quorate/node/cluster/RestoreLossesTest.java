@@ -1,0 +1,348 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import io.quorate.node.api.Freshness;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.cluster.restore.ClusterRestore;
+import io.quorate.node.cluster.restore.Folder;
+import io.quorate.node.cluster.restore.Loss;
+import io.quorate.node.cluster.restore.RestorePoint;
+import io.quorate.node.cluster.restore.RestoreRequest;
+import io.quorate.node.cluster.restore.RestoredTopic;
+import io.quorate.node.replication.archive.ArchiveManifest;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.node.testing.MemoryBucket;
+import io.quorate.raft.Prng;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Breaks drawn objects of an archive, and restores it. {@code -Dlosses=N} draws more. */
+@Tag("tables")
+@DisplayName("From an archive that is not whole, a restore")
+class RestoreLossesTest {
+
+    /** Seven records fill a segment. */
+    private static final String PADDING = "x".repeat(36_000);
+
+    private static final RestoreRequest.Reach ACCEPTING = new RestoreRequest.Reach(true, false, false);
+    private static final TopicPartition TABLE = CompactedTopic.TABLE;
+    private static final TopicPartition LEDGER = new TopicPartition("ledger", 0);
+    private static final TopicPartition TIERED = new TopicPartition("tiered", 0);
+
+    private ArchivedCluster source;
+    private MemoryBucket bucket;
+
+    /** By topic and offset: the keys of the committed records. Each key is written once. */
+    private final Map<String, NavigableMap<Long, String>> written = new TreeMap<>();
+
+    private final Map<String, Long> ends = new TreeMap<>();
+
+    private void found(int size) {
+        source = new ArchivedCluster(size);
+        bucket = source.bucket;
+        source.cluster.create(LEDGER.topic(), 1, size, 0).value();
+    }
+
+    private String next(TopicPartition partition, boolean commits) {
+        long offset = ends.merge(partition.topic(), 1L, Long::sum) - 1;
+        if (commits) {
+            written.computeIfAbsent(partition.topic(), first -> new TreeMap<>()).put(offset, "k" + offset);
+        }
+        return "k" + offset + "=" + PADDING;
+    }
+
+    private void append(TopicPartition partition, int records) {
+        for (int i = 0; i < records; i++) {
+            assertNull(source.cluster.append(partition, KeyedTopic.batch(1, 0, 0, next(partition, true))).refusal);
+        }
+    }
+
+    private void fill() {
+        found(1);
+        VirtualCluster cluster = source.cluster;
+        KeyedTopic table = new KeyedTopic(cluster, KeyedTopic.EAGER);
+        cluster.create(TIERED.topic(), 1, 1, 0).value();
+        cluster.alter(
+                        TIERED.topic(),
+                        TopicSettings.Change.NONE.with(TopicSetting.REMOTE_STORAGE_ENABLE, true).with(TopicSetting.LOCAL_RETENTION_MS, 0L),
+                        0)
+                .value();
+        TransactionalWriter writer = new TransactionalWriter(cluster, "teller");
+        for (int round = 0; round < 6; round++) {
+            writer.write(LEDGER, next(LEDGER, false));
+            writer.abort();
+            writer.write(LEDGER, next(LEDGER, true));
+            writer.commit();
+            append(LEDGER, 1);
+            append(TIERED, 4);
+            append(TABLE, round % 2);
+            cluster.run(ArchivedCluster.INTERVAL_MILLIS);
+        }
+        table.awaitSwept();
+        source.awaitReceipt();
+        // The last receipt may be lost.
+        source.awaitReceipt();
+    }
+
+    private ClusterRestore plan(ArchivedCluster machines, Optional<Long> at, RestoreRequest.Reach reach) {
+        RestoreRequest request = new RestoreRequest(
+                Optional.empty(), at.map(millis -> new RestoreRequest.Time(millis, "then")), List.of(1), Optional.empty(), false, reach);
+        return ClusterRestore.plan(
+                machines.cluster.node(1).disk(), CompactedTopic.DATA, bucket, request, RestorePoint.Workers.ONE, machines.cluster.currentTimeMillis());
+    }
+
+    private ClusterRestore plan(Optional<Long> at, RestoreRequest.Reach reach) {
+        return plan(source.beside(1, "test"), at, reach);
+    }
+
+    private record Restored(ClusterRestore plan, ArchivedCluster machines) {}
+
+    /** The cluster must have each record that the plan does not name as lost, no other, and a whole backup of its own. */
+    private Restored restore(RestoreRequest.Reach reach) {
+        ArchivedCluster machines = source.beside(1, "test");
+        VirtualCluster cluster = machines.cluster;
+        ClusterRestore plan = plan(machines, Optional.empty(), reach);
+        plan.run(cluster.currentTimeMillis(), cluster.currentTimeMillis(), bytes -> {});
+        machines.start();
+        written.forEach((topic, records) -> {
+            if (plan.topics().stream().noneMatch(each -> each.state().name().equals(topic))) {
+                assertEquals(GroupName.METADATA, plan.losses().get(0).group());
+                return;
+            }
+            NavigableMap<Long, String> expected = new TreeMap<>(records);
+            NavigableMap<Long, String> found = read(cluster, new TopicPartition(topic, 0));
+            for (Loss loss : plan.losses()) {
+                if (loss.group().topic().equals(topic)) {
+                    expected.subMap(loss.fromOffset(), loss.toOffset()).clear();
+                    if (loss.toOffset() != Loss.END) {
+                        assertEquals("lost", found.remove(loss.toOffset() - 1));
+                    } else if (topic.equals(LEDGER.topic()) && !found.containsKey(loss.fromOffset() - 1)) {
+                        // The last record may have lost its commit.
+                        expected.remove(loss.fromOffset() - 1);
+                    }
+                }
+            }
+            assertEquals(expected, found, topic + " with " + plan.losses());
+        });
+        assertEquals(List.of(), machines.faults());
+        return new Restored(plan, machines);
+    }
+
+    private static NavigableMap<Long, String> read(VirtualCluster cluster, TopicPartition partition) {
+        VirtualCluster.Collected read = cluster.read(
+                cluster.leader(partition),
+                partition,
+                TransactionalWriter.committed(new ReadSpec.From.Earliest(), false, Freshness.of(ReadConsistency.LEADER)));
+        assertNull(read.refusal);
+        NavigableMap<Long, String> keys = new TreeMap<>();
+        for (StoredBatch batch : read.entries) {
+            keys.put(batch.baseOffset(), LossMarker.isOne(batch) ? "lost" : KeyedTopic.recordsOf(List.of(batch)).get(0).text().replace("=" + PADDING, ""));
+        }
+        return keys;
+    }
+
+    /** Each time that the refusal offers must be whole. */
+    private RecoveryRefusedException refusal(Optional<Long> at) {
+        RecoveryRefusedException refused = assertThrows(RecoveryRefusedException.class, () -> plan(at, RestoreRequest.Reach.EXACT));
+        Pattern.compile("--at (\\S+Z)")
+                .matcher(refused.cure())
+                .results()
+                .forEach(time -> plan(Optional.of(Instant.parse(time.group(1)).toEpochMilli()), RestoreRequest.Reach.EXACT));
+        return refused;
+    }
+
+    private void flip(String key, int position) {
+        byte[] damaged = bucket.objects.get(key).clone();
+        damaged[position] ^= 1;
+        bucket.objects.put(key, damaged);
+    }
+
+    private String firstPackOf(TopicPartition partition) {
+        ArchivedLog log = source.log(VirtualCluster.marks(source.cluster.leader(partition), partition).groupId());
+        return log.shelf().keyOfPack(log.newestManifest().base().packs().get(0).location().orElseThrow());
+    }
+
+    @ParameterizedTest(name = "older objects have expired: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("is exact, or names what would be missing and gives all the rest;")
+    void drawn(boolean hasExpired) {
+        fill();
+        if (hasExpired) {
+            source.cluster.trim(TIERED, 9).value();
+            written.get(TIERED.topic()).headMap(9L).clear();
+            source.cluster.run(ArchivedCluster.KEEP_MILLIS * 5 / 4);
+        }
+        NavigableMap<String, byte[]> whole = new TreeMap<>(bucket.objects);
+        // Each kind of object of each group is as likely as any other.
+        List<List<String>> kinds = List.copyOf(whole.keySet().stream()
+                .collect(Collectors.groupingBy(key -> key.replaceAll("/[^/.]*([.][0-9-]+)?(?=[.a-z]*$)", ""), TreeMap::new, Collectors.toList()))
+                .values());
+        Prng prng = new Prng(ClusterSeed.of(7));
+        for (int trial = Integer.getInteger("losses", 12); trial > 0; trial--) {
+            bucket.objects.clear();
+            bucket.objects.putAll(whole);
+            List<String> story = new ArrayList<>();
+            int first = prng.nextInt(kinds.size());
+            for (int step = 0; step < 3; step++) {
+                List<String> keys = kinds.get((first + step * (1 + trial % 3)) % kinds.size());
+                String key = keys.get(prng.nextInt(keys.size()));
+                int position = prng.nextInt(whole.get(key).length);
+                int way = prng.nextInt(3);
+                story.add(key + List.of(" is lost", " ends at " + position, " is damaged at " + position).get(way));
+                switch (way) {
+                    case 0 -> bucket.objects.remove(key);
+                    case 1 -> bucket.objects.put(key, Arrays.copyOf(whole.get(key), position));
+                    default -> flip(key, position);
+                }
+            }
+            try {
+                check(story.stream().anyMatch(line -> line.contains("/0/")));
+            } catch (AssertionError | RuntimeException failure) {
+                throw new AssertionError(story + ": " + failure, failure);
+            }
+        }
+    }
+
+    private void check(boolean isRegistryHit) {
+        List<Loss> losses;
+        try {
+            losses = plan(Optional.empty(), ACCEPTING).losses();
+        } catch (RecoveryRefusedException refused) {
+            assertTrue(isRegistryHit && refused.getMessage().contains("the registry lacks"), refused::getMessage);
+            return;
+        }
+        if (!losses.isEmpty()) {
+            RecoveryRefusedException refused = refusal(Optional.empty());
+            assertTrue(refused.getMessage().contains(losses.get(0).sentence()), refused::getMessage);
+            assertTrue(refused.cure().contains("--accept-loss"), refused::cure);
+        }
+        Restored restored = restore(losses.isEmpty() ? RestoreRequest.Reach.EXACT : ACCEPTING);
+        for (RestoredTopic topic : restored.plan().topics()) {
+            if (!topic.state().isInternal()) {
+                assertNull(restored.machines().cluster.append(new TopicPartition(topic.state().name(), 0), KeyedTopic.batch(1, 0, 0, "k=v")).refusal);
+            }
+        }
+    }
+
+    @Test
+    @DisplayName("loses nothing that the packs of intervals, an older manifest or a former folder still have")
+    void substitutes() {
+        fill();
+        // The first record of the ledger is aborted.
+        flip(firstPackOf(LEDGER), 20);
+        bucket.objects.remove(firstPackOf(TABLE));
+        ArchivedLog tiered = source.log(VirtualCluster.marks(source.cluster.leader(TIERED), TIERED).groupId());
+        flip(tiered.shelf().keyOf(tiered.newestManifest().snapshot().orElseThrow().name(Manifest.SNAPSHOT_SUFFIX)), 20);
+
+        Restored second = restore(RestoreRequest.Reach.EXACT);
+        assertEquals(2, second.plan().replaced().size());
+
+        source = second.machines();
+        bucket.objects.remove(firstPackOf(TIERED));
+        assertEquals(1, restore(RestoreRequest.Reach.EXACT).plan().replaced().size());
+    }
+
+    @Test
+    @DisplayName("gives up only those records of a lost pack that no interval has, and stops if more are lost after its plan")
+    void lostPack() {
+        found(1);
+        append(LEDGER, 3);
+        source.awaitReceipt();
+        append(LEDGER, 7);
+        source.awaitReceipt();
+        bucket.objects.remove(firstPackOf(LEDGER));
+
+        assertTrue(refusal(Optional.empty()).getMessage().contains("ledger/0 lacks the offsets 3 to "));
+        ClusterRestore stale = plan(Optional.empty(), ACCEPTING);
+        restore(ACCEPTING);
+
+        ArchivedLog log = source.log(stale.losses().get(0).group().groupId());
+        log.shelf().delete(log.only(at -> at.lastIndex() <= 4).items().stream().map(ArchivedLog.Item::name).toList());
+        assertThrows(RecoveryRefusedException.class, () -> stale.run(1, source.cluster.currentTimeMillis(), bytes -> {}));
+    }
+
+    @Test
+    @DisplayName("offers a later time, if one partition's history was deleted too early")
+    void deletedEarly() {
+        found(1);
+        append(LEDGER, 3);
+        long millis = source.awaitReceipt().getUntilMs();
+        append(LEDGER, 7);
+        source.cluster.trim(LEDGER, 10).value();
+        source.awaitReceipt();
+        source.awaitReceipt();
+        ArchivedLog log = source.log(VirtualCluster.marks(source.cluster.leader(LEDGER), LEDGER).groupId());
+        ArchiveManifest kept = log.newestManifest();
+        log.shelf().delete(log.items().stream()
+                .filter(item -> !kept.needs().test(item) && (item.isManifest() || item.at().lastIndex() <= kept.snapshotIndex()))
+                .map(ArchivedLog.Item::name)
+                .toList());
+        Instant whole = Instant.ofEpochMilli(kept.madeMillis());
+
+        assertTrue(refusal(Optional.of(millis)).cure().contains("--at " + whole));
+        String cure = assertThrows(RecoveryRefusedException.class, () -> RestorePoint.ofTopic(Folder.list(bucket).get(0), LEDGER.topic(), millis)).cure();
+        assertTrue(cure.startsWith("choose a time from " + whole + " on; or bring back"), cure);
+    }
+
+    /** A partition loses its only node after two records of the ledger. Returns a time between the fifth and the sixth of twelve. */
+    private long stall() {
+        found(3);
+        VirtualCluster cluster = source.cluster;
+        cluster.create("idle", 1, 3, 0).value();
+        int lone = cluster.create("scratch", 1, 1, 0).value().partitions().get(0).replicas().get(0);
+        append(LEDGER, 2);
+        source.awaitReceipt();
+        cluster.node(lone).kill();
+        cluster.run(3 * ArchivedCluster.INTERVAL_MILLIS);
+        append(LEDGER, 3);
+        cluster.run(600);
+        long millis = cluster.currentTimeMillis() - 300;
+        append(LEDGER, 7);
+        cluster.run(3 * ArchivedCluster.INTERVAL_MILLIS);
+        return millis;
+    }
+
+    private static long ledgerOf(ClusterRestore plan) {
+        return plan.topics().stream().filter(topic -> topic.state().name().equals(LEDGER.topic())).mapToLong(RestoredTopic::records).sum();
+    }
+
+    @Test
+    @DisplayName("takes the records after the last receipt on request, and names the partition that is behind")
+    void pastReceipt() {
+        Optional<Long> at = Optional.of(stall());
+        RestoreRequest.Reach past = new RestoreRequest.Reach(false, true, false);
+
+        ClusterRestore usual = plan(Optional.empty(), RestoreRequest.Reach.EXACT);
+        assertEquals(2, ledgerOf(usual));
+        assertTrue(usual.partitionsWithMore() > 0);
+        assertTrue(refusal(at).cure().contains("--past-receipt"));
+        assertEquals(5, ledgerOf(plan(at, past)));
+        assertEquals(List.of("scratch/0"), restore(past).plan().behind().stream().map(GroupName::label).toList());
+    }
+}
