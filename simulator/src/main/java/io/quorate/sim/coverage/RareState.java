@@ -294,6 +294,8 @@ public enum RareState {
     /** A cluster on clones of all disks has run, and has changed nothing in the bucket. */
     TWIN_STAYED_OUT(200),
     RESTORED_FROM_ARCHIVE(120),
+    REHEARSAL_OUTLIVED_ITS_SOURCE(200),
+    RESTORED_AGAIN_BEFORE_FIRST_RECEIPT(200),
     TOPIC_RESTORED(200),
     TRANSACTION_FOUND_WHOLE(60),
     STAGED_OFFSET_FETCHED(60),

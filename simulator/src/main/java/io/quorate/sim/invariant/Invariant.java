@@ -166,6 +166,8 @@ public enum Invariant {
     MANIFESTS_FORM_ONE_LINE,
     /** No node writes or deletes in the folder of another life, and a twin does so nowhere. */
     LIFE_KEEPS_TO_ITS_FOLDER,
+    /** If two histories in the bucket could be meant, a restore is refused, and says how to get each. */
+    RESTORE_DOES_NOT_GUESS,
     /** No node accepts a batch of a user, or delivers records to it, if the user never had the right. */
     SERVED_ONLY_WITH_THE_RIGHT,
     /** Five seconds after a rule, token, key, role or user has ended, no node serves records by it, even if it is cut off. */

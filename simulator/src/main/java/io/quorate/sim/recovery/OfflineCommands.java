@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.internal.v1.RestoreOrder;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.LostJournal;
@@ -108,7 +109,7 @@ final class OfflineCommands {
     }
 
     /** Starts the nodes in any order, at once or with pauses in which the first ones may go on alone. */
-    private void startInAnyOrder(List<UncheckedNode> nodes) {
+    void startInAnyOrder(List<UncheckedNode> nodes) {
         int pauseMillisMax = cluster.oneIn(2) ? 1 : 2_500;
         for (UncheckedNode node : cluster.some(nodes.size(), nodes)) {
             faults.start(node);
@@ -188,11 +189,12 @@ final class OfflineCommands {
     // ---- the archive
 
     /**
-     * Destroys all disks, and restores the cluster from its archive.
+     * Destroys all disks, and restores the cluster from its archive. The nodes stay down.
      *
      * @param promisedBy gives the records that a restore to a time must have
      */
-    void restoreFromArchive(Bucket bucket, RestoreRequest request, LongFunction<ClusterClients.Promises> promisedBy) {
+    RestoreOrder restoreFromArchive(
+            Bucket bucket, RestoreRequest request, LongFunction<ClusterClients.Promises> promisedBy) {
         cluster.note(0, "> " + request);
         switchOff();
         cluster.nodes.forEach(UncheckedNode::wipe);
@@ -209,8 +211,7 @@ final class OfflineCommands {
         clients.goBackTo(promisedBy.apply(restore.order().getAtMs()));
         clients.expectWholeTransactions();
         cluster.sightings.met(RareState.RESTORED_FROM_ARCHIVE);
-        startInAnyOrder(
-                request.nodes().stream().map(id -> cluster.nodes.get(id - 1)).toList());
+        return restore.order();
     }
 
     // ---- a lost journal

@@ -1,26 +1,38 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.internal.v1.RestoreOrder;
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.cluster.restore.Folder;
 import io.quorate.node.cluster.restore.RestoreRequest;
+import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.sim.archive.ArchiveChecker;
 import io.quorate.sim.archive.Outages;
 import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.UncheckedNode;
 import io.quorate.sim.time.Timeline;
+import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The archive of a run with an operator. */
 final class OperatorArchive {
     private static final int TWIN_MILLIS = 2_000;
+    private static final int CLAIM_MILLIS = 60_000;
 
     private final UncheckedCluster cluster;
     private final ClusterClients clients;
@@ -90,7 +102,7 @@ final class OperatorArchive {
         promises.put(cluster.wallMillis(), clients.promises());
     }
 
-    /** Goes back to the last receipt, or to any time that is kept since the cluster was last whole. */
+    /** Goes back to the last receipt, or to any time that is kept since the cluster was last whole. May do so twice. */
     void restore(OfflineCommands offline, int founders, long wholeMillis) {
         long from =
                 Math.max(wholeMillis, cluster.wallMillis() - checker.bucket().keepMillis() + 1);
@@ -101,11 +113,73 @@ final class OperatorArchive {
                 .map(millis -> new RestoreRequest.Time(millis, "then"));
         List<Integer> nodes = cluster.some(
                 founders, IntStream.rangeClosed(1, founders).boxed().toList());
-        offline.restoreFromArchive(
-                checker.bucket().direct(),
-                new RestoreRequest(Optional.empty(), at, nodes, Optional.empty(), false),
-                millis -> clients.stillKept(
-                        Objects.requireNonNull(promises.lowerEntry(millis)).getValue()));
+        Bucket bucket = checker.bucket().direct();
+        LongFunction<ClusterClients.Promises> promisedBy = millis -> clients.stillKept(
+                Objects.requireNonNull(promises.lowerEntry(millis)).getValue());
+        List<UncheckedNode> machines =
+                nodes.stream().map(id -> cluster.nodes.get(id - 1)).toList();
+        RestoreOrder order = offline.restoreFromArchive(
+                bucket, new RestoreRequest(Optional.empty(), at, nodes, Optional.empty(), false), promisedBy);
+        if (cluster.oneIn(2)) {
+            loseAfterClaim(machines.get(0));
+            String folder = HexFormat.of().toHexDigits(order.getFolder());
+            requireQuestion(bucket, List.of("--source " + folder + " --at " + Instant.ofEpochMilli(order.getAtMs())));
+            Optional<RestoreRequest.Time> same = Optional.of(new RestoreRequest.Time(order.getAtMs(), "as before"));
+            offline.restoreFromArchive(
+                    bucket, new RestoreRequest(Optional.of(folder), same, nodes, Optional.empty(), false), promisedBy);
+            cluster.sightings.met(RareState.RESTORED_AGAIN_BEFORE_FIRST_RECEIPT);
+        }
+        offline.startInAnyOrder(machines);
+    }
+
+    /** Lets a restored node run until it has claimed a folder. */
+    private void loseAfterClaim(UncheckedNode node) {
+        endFaults();
+        faults.start(node);
+        for (int millis = 0;
+                cluster.registry().stream()
+                        .allMatch(registry -> registry.archive().getReceipt().isEmpty());
+                millis++) {
+            Violation.require(millis < CLAIM_MILLIS, Invariant.CONVERGENCE, "the restored node claims no folder");
+            cluster.pass(1);
+        }
+        faults.kill(node);
+    }
+
+    /** Restores a second cluster with the same id beside the first, and looks at the bucket as if that had died earlier. */
+    void rehearse() {
+        cluster.note(0, "> rehearse a restore");
+        TrialRestore trial = new TrialRestore(cluster, checker.bucket());
+        trial.awaitReceipt();
+        awaitReceipt();
+        trial.copyObjects();
+        trial.awaitReceipt();
+        long own = cluster.registry().orElseThrow().archive().getFolder();
+        requireQuestion(
+                trial.bucket(),
+                Stream.of(own, trial.folder())
+                        .map(folder -> HexFormat.of().toHexDigits(folder.longValue()))
+                        .toList());
+        trial.end();
+        cluster.sightings.met(RareState.REHEARSAL_OUTLIVED_ITS_SOURCE);
+    }
+
+    private static void requireQuestion(Bucket bucket, List<String> choices) {
+        try {
+            Folder chosen = Folder.choose(bucket, Optional.empty(), OptionalLong.empty());
+            throw Violation.of(
+                    Invariant.RESTORE_DOES_NOT_GUESS,
+                    "a restore takes %s, and does not offer %s",
+                    chosen.name(),
+                    choices);
+        } catch (RecoveryRefusedException refused) {
+            Violation.require(
+                    choices.stream().allMatch(refused.cure()::contains),
+                    Invariant.RESTORE_DOES_NOT_GUESS,
+                    "a restore does not offer %s, but says: %s",
+                    choices,
+                    refused.cure());
+        }
     }
 
     /** Ends the run. The source is deleted before or after, and the new topic must outlive its objects. */

@@ -185,6 +185,9 @@ public final class OperatorRun {
             teams.ifPresent(Teams::liftLimits);
             bucket.restoreTopic(cluster.any(clients.present()));
         } else {
+            if (cluster.oneIn(2)) {
+                bucket.rehearse();
+            }
             long wholeMillis = cluster.wallMillis();
             bucket.beginFaults();
             work(1_000);

@@ -59,6 +59,7 @@ final class UncheckedCluster {
     final boolean mayRot;
 
     private final Timeline timeline;
+    private final SimulationOptions options;
     private long events;
     private long offMillis;
 
@@ -67,6 +68,7 @@ final class UncheckedCluster {
         this.prng = prng;
         this.mayRot = mayRot;
         this.timeline = timeline;
+        this.options = options;
         network = new SimulatedNetwork(
                 time, prng.split(), trace, new NoTap(), new Sightings(), NETWORK, machines, options.calmNanos());
         List<NodeId> founders =
@@ -74,6 +76,14 @@ final class UncheckedCluster {
         for (int id = 1; id <= machines; id++) {
             nodes.add(new UncheckedNode(new NodeId(id), founders, options, mayRot, time, network, prng.split()));
         }
+    }
+
+    /** A further machine for a node 1, on a network of its own. */
+    UncheckedNode machineApart() {
+        NodeId id = new NodeId(1);
+        SimulatedNetwork apart = new SimulatedNetwork(
+                time, prng.split(), trace, new NoTap(), new Sightings(), NETWORK, nodes.size(), options.calmNanos());
+        return new UncheckedNode(id, List.of(id), options, false, time, apart, prng.split());
     }
 
     UncheckedNode nodeOf(NodeId member) {
