@@ -133,14 +133,17 @@ class ArchiveRestoreVerbTest {
     @DisplayName("names its folder and what is lost, and goes on only with --accept-loss")
     void acceptsLoss() throws IOException {
         Path archive = copyOfArchive("short");
-        Folder folder = Folder.list(new DirectoryBucket(archive)).get(0);
+        Folder folder = Folder.list(new DirectoryBucket(archive, new NioDisk(), new NioDisk(), () -> 1))
+                .get(0);
         ArchivedLog log = folder.logOf(0);
-        for (ArchivedLog.Item pack : log.packsByFirstIndex(folder.last().getEnds(0).getIndex() - 1)) {
+        for (ArchivedLog.Item pack :
+                log.packsByFirstIndex(folder.last().getEnds(0).getIndex() - 1)) {
             Files.delete(archive.resolve(log.shelf().keyOf(pack.name())));
         }
 
         assertSays(5, "add --accept-loss", cli().run("archive", "restore", "short", "rest", "--past-receipt"));
-        Ran asked = cli().typed("n\n").run("archive", "restore", "short", "rest", "--past-receipt", "--accept-loss", "--verify");
+        Ran asked = cli().typed("n\n")
+                .run("archive", "restore", "short", "rest", "--past-receipt", "--accept-loss", "--verify");
 
         assertSays(5, "folder:  " + folder.name(), asked);
         assertSays(5, "lost:    the registry lacks its changes since", asked);
@@ -153,11 +156,15 @@ class ArchiveRestoreVerbTest {
     void claimed() throws IOException {
         Path archive = copyOfArchive("claimed");
         Path claim = receiptsIn(archive).get(0);
-        Files.copy(claim, Files.createDirectories(archive.resolve("00000000000000ff/receipts")).resolve(claim.getFileName()));
+        Files.copy(
+                claim,
+                Files.createDirectories(archive.resolve("00000000000000ff/receipts"))
+                        .resolve(claim.getFileName()));
 
         assertSays(5, "00000000000000ff (begun at", cli().run("archive", "restore", "claimed", "new"));
         assertSays(0, "00000000000000ff of cluster verbs cannot be restored", cli().run("archive", "list", "claimed"));
-        assertSays(0, "00000000000000ff of cluster verbs cannot be restored", cli().run("archive", "verify", "claimed"));
+        assertSays(
+                0, "00000000000000ff of cluster verbs cannot be restored", cli().run("archive", "verify", "claimed"));
     }
 
     @Test

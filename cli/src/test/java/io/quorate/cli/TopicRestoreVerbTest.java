@@ -51,6 +51,8 @@ class TopicRestoreVerbTest {
             run(server, ExitCode.OK, "c\n", "append orders");
             assertTrue(run(server, ExitCode.OK, "", "topic restore orders").contains("was restored before"));
             assertEquals("a\nb\nc\n", run(server, ExitCode.OK, "", "read orders"));
+            assertTrue(run(server, ExitCode.USAGE, "", "topic restore orders --past-receipt")
+                    .contains("--at"));
         }
     }
 }

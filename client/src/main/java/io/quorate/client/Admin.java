@@ -71,6 +71,15 @@ public interface Admin {
         throw new UnsupportedOperationException(getClass().getName() + " cannot restore topics");
     }
 
+    /**
+     * Like {@link #restoreTopic}, also for a time that no receipt of the archive covers. Each partition then gets what was
+     * archived of it, and transactions may be torn. The plan names the partitions that are known to be behind.
+     */
+    default RestoreInfo restoreTopicPastReceipt(
+            String topic, String newName, Instant at, TopicOptions changes, boolean dryRun) {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot restore topics");
+    }
+
     TailInfo tail(String topic, int partition);
 
     /**

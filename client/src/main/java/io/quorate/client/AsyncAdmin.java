@@ -52,6 +52,12 @@ public interface AsyncAdmin {
         throw new UnsupportedOperationException(getClass().getName() + " cannot restore topics");
     }
 
+    /** See {@link Admin#restoreTopicPastReceipt}. */
+    default CompletableFuture<RestoreInfo> restoreTopicPastReceipt(
+            String topic, String newName, Instant at, TopicOptions changes, boolean dryRun) {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot restore topics");
+    }
+
     /** See {@link Admin#tail(String, int)}. */
     CompletableFuture<TailInfo> tail(String topic, int partition);
 

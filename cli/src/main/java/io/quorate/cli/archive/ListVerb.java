@@ -8,10 +8,8 @@ import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
 import io.quorate.cli.output.TableOutput;
 import io.quorate.cli.output.TextBytes;
-import io.quorate.node.cluster.restore.Folder;
 import io.quorate.node.cluster.restore.Histories;
 import io.quorate.node.cluster.restore.History;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -53,9 +51,10 @@ final class ListVerb extends Verb {
                 row.putAll(Json.object("from", from, "until", until));
             });
             row.put("began", RestorePlanText.time(history.beganMillis()));
-            history.source().ifPresent(source -> row.putAll(Json.object(
-                    "restored_from", HexFormat.of().toHexDigits(source.getFolder()),
-                    "restored_at", RestorePlanText.time(source.getAtMs()))));
+            history.source()
+                    .ifPresent(source -> row.putAll(Json.object(
+                            "restored_from", HexFormat.of().toHexDigits(source.getFolder()),
+                            "restored_at", RestorePlanText.time(source.getAtMs()))));
             (history.folder().isPresent() ? json : unfinished).add(row);
         }
         output.print(terminal(), table, Json.object("folders", json, "unfinished", unfinished));
@@ -71,7 +70,7 @@ final class ListVerb extends Verb {
     static Optional<String> noteOn(History history) {
         return history.folder().isPresent()
                 ? Optional.empty()
-                : Optional.of("the folder " + history.name() + " of cluster " + history.clusterId() + " cannot be restored: it was "
-                        + history.description());
+                : Optional.of("the folder " + history.name() + " of cluster " + history.clusterId()
+                        + " cannot be restored: it was " + history.description());
     }
 }

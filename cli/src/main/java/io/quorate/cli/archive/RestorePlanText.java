@@ -30,17 +30,22 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
         RestoreOrder order = restore.order();
         List<String> lines = new ArrayList<>(List.of(
                 "source:  cluster '" + order.getSourceClusterId() + "' in " + url,
-                "folder:  " + restore.history().name() + ", " + restore.history().description(),
-                "time:    " + time(order.getAtMs()) + "; users and their rights are the newest in the folder " + restore.folderOfUsers().name(),
+                "folder:  " + restore.history().name() + ", "
+                        + restore.history().description(),
+                "time:    " + time(order.getAtMs()) + "; users and their rights are the newest in the folder "
+                        + restore.folderOfUsers().name(),
                 "result:  " + (restore.isFork() ? "the fork '" : "cluster '") + order.getClusterId() + "' on nodes "
                         + order.getNodeIdsList() + "; " + directory + " is for node " + order.getNodeIds(0),
                 "room:    about " + size(copiedBytes()) + " now, and " + size(fetchedBytes())
                         + " more when the nodes fetch the older records of topics that are not tiered"));
         if (restore.partitionsWithMore() > 0) {
-            lines.add("more:    " + restore.partitionsWithMore() + " of the partitions were archived further than the last receipt says; --past-receipt takes that too");
+            lines.add(
+                    "more:    " + restore.partitionsWithMore()
+                            + " of the partitions were archived further than the last receipt says; --past-receipt takes that too");
         }
         if (restore.unreadBytes() > 0) {
-            lines.add("unread:  " + size(restore.unreadBytes()) + " of older records are there, but may be damaged; --verify reads them");
+            lines.add("unread:  " + size(restore.unreadBytes())
+                    + " of older records are there, but may be damaged; --verify reads them");
         }
         restore.replaced().forEach(fault -> lines.add("mended:  from other objects: " + TextBytes.printable(fault)));
         restore.losses().forEach(loss -> lines.add("lost:    " + TextBytes.printable(loss.sentence())));
@@ -70,13 +75,16 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
                         .map(GroupName::label)
                         .distinct()
                         .toList())
-                .ifPresent(names -> warnings.add("this gives up records of these partitions, and may tear their transactions: " + names));
+                .ifPresent(names -> warnings.add(
+                        "this gives up records of these partitions, and may tear their transactions: " + names));
         if (restore.losses().stream().anyMatch(loss -> loss.group().equals(GroupName.METADATA))) {
-            warnings.add("this gives up the last changes of the registry: newer topics are missing with their records, and deleted"
-                    + " topics, former settings and revoked rights may be back");
+            warnings.add(
+                    "this gives up the last changes of the registry: newer topics are missing with their records, and deleted"
+                            + " topics, former settings and revoked rights may be back");
         }
         if (restore.isPastReceipt()) {
-            warnings.add("no receipt covers the time after " + time(restore.history().folder().orElseThrow().untilMillis())
+            warnings.add("no receipt covers the time after "
+                    + time(restore.history().folder().orElseThrow().untilMillis())
                     + ", so any partition may lack later records, and later transactions may be torn"
                     + listed(restore.behind().stream().map(GroupName::label).toList())
                             .map(names -> "; these are known to be behind: " + names)

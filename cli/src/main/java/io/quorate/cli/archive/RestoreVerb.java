@@ -129,7 +129,8 @@ final class RestoreVerb extends Verb {
                     Optional.ofNullable(at).map(RestoreVerb::timeOf),
                     nodes == null ? node.nodeIds() : nodes,
                     Optional.ofNullable(clusterId).or(node::clusterId),
-                    liftsRetention, reach.reach());
+                    liftsRetention,
+                    reach.reach());
         } catch (IllegalArgumentException e) {
             throw CliException.usage(String.valueOf(e.getMessage()), "write the ids with commas, such as 1,2,3");
         }

@@ -66,7 +66,8 @@ final class VerifyVerb extends Verb implements Verification.Listener {
                         .filter(each -> clusterId == null || each.clusterId().equals(clusterId))
                         .toList();
                 wanted.forEach(each -> ListVerb.noteOn(each).ifPresent(this::note));
-                List<Folder> all = wanted.stream().flatMap(each -> each.folder().stream()).toList();
+                List<Folder> all =
+                        wanted.stream().flatMap(each -> each.folder().stream()).toList();
                 all.forEach(folder -> Verification.run(folder, System.currentTimeMillis(), new Threads(), this));
                 return all;
             });

@@ -48,6 +48,12 @@ final class TopicRestoreVerb extends ClientVerb {
     @Option(names = "--as", paramLabel = "NEW", description = "The name of the restored topic. Default: the same.")
     private @Nullable String newName;
 
+    @Option(
+            names = "--past-receipt",
+            description =
+                    "Allow an --at that no receipt covers, and take what was archived by then. Transactions may be torn.")
+    private boolean isPastReceipt;
+
     @Option(names = "--dry-run", description = "Only say what would be done.")
     private boolean dryRun;
 
@@ -66,9 +72,15 @@ final class TopicRestoreVerb extends ClientVerb {
         settings.checkUnits(terminal());
         String restored = newName == null ? name : newName;
         Optional<Instant> time = Optional.ofNullable(at).map(TopicRestoreVerb::parse);
+        if (isPastReceipt && time.isEmpty()) {
+            throw CliException.usage(
+                    "--past-receipt needs a time", "add --at, such as the time at which the former cluster was lost");
+        }
         TopicOptions changes = settings.options();
         try (QuorateClient client = connect()) {
-            Function<Boolean, RestoreInfo> ask = dry -> client.admin().restoreTopic(name, restored, time, changes, dry);
+            Function<Boolean, RestoreInfo> ask = dry -> isPastReceipt
+                    ? client.admin().restoreTopicPastReceipt(name, restored, time.orElseThrow(), changes, dry)
+                    : client.admin().restoreTopic(name, restored, time, changes, dry);
             RestoreInfo first = askWhile(() -> ask.apply(true), "PLANNING");
             if (!output.isJson() && (dryRun || first.stage().equals("PLANNED"))) {
                 first.plan().forEach(terminal()::say);

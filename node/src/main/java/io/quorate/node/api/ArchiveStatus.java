@@ -31,5 +31,6 @@ public record ArchiveStatus(
     public static final int NAMES_SHOWN = 5;
 
     /** A folder of an earlier life, of a fork's source, or of a second cluster with this id, that is still in the bucket. */
-    public record Former(String folder, boolean isOwn, boolean isWritten, long untilMillis, long expiresMillis, boolean isRival) {}
+    public record Former(
+            String folder, boolean isOwn, boolean isWritten, long untilMillis, long expiresMillis, boolean isRival) {}
 }

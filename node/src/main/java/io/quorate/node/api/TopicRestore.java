@@ -27,6 +27,17 @@ public record TopicRestore(Stage stage, long atMillis, long bytes, long copiedBy
      * @param topic the name that it gets
      * @param atMillis 0 for the newest records
      * @param settings those that are to differ from the source's
+     * @param isPastReceipt whether the time may be one that no receipt covers
      */
-    public record Request(String source, String topic, long atMillis, TopicSettings.Change settings, boolean dryRun) {}
+    public record Request(
+            String source,
+            String topic,
+            long atMillis,
+            TopicSettings.Change settings,
+            boolean dryRun,
+            boolean isPastReceipt) {
+        public Request(String source, String topic, long atMillis, TopicSettings.Change settings, boolean dryRun) {
+            this(source, topic, atMillis, settings, dryRun, false);
+        }
+    }
 }

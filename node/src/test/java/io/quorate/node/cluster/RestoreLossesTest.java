@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster;
 
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicRestore;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
@@ -34,6 +36,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
@@ -90,7 +93,9 @@ class RestoreLossesTest {
         cluster.create(TIERED.topic(), 1, 1, 0).value();
         cluster.alter(
                         TIERED.topic(),
-                        TopicSettings.Change.NONE.with(TopicSetting.REMOTE_STORAGE_ENABLE, true).with(TopicSetting.LOCAL_RETENTION_MS, 0L),
+                        TopicSettings.Change.NONE
+                                .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
+                                .with(TopicSetting.LOCAL_RETENTION_MS, 0L),
                         0)
                 .value();
         TransactionalWriter writer = new TransactionalWriter(cluster, "teller");
@@ -112,9 +117,19 @@ class RestoreLossesTest {
 
     private ClusterRestore plan(ArchivedCluster machines, Optional<Long> at, RestoreRequest.Reach reach) {
         RestoreRequest request = new RestoreRequest(
-                Optional.empty(), at.map(millis -> new RestoreRequest.Time(millis, "then")), List.of(1), Optional.empty(), false, reach);
+                Optional.empty(),
+                at.map(millis -> new RestoreRequest.Time(millis, "then")),
+                List.of(1),
+                Optional.empty(),
+                false,
+                reach);
         return ClusterRestore.plan(
-                machines.cluster.node(1).disk(), CompactedTopic.DATA, bucket, request, RestorePoint.Workers.ONE, machines.cluster.currentTimeMillis());
+                machines.cluster.node(1).disk(),
+                CompactedTopic.DATA,
+                bucket,
+                request,
+                RestorePoint.Workers.ONE,
+                machines.cluster.currentTimeMillis());
     }
 
     private ClusterRestore plan(Optional<Long> at, RestoreRequest.Reach reach) {
@@ -158,22 +173,29 @@ class RestoreLossesTest {
         VirtualCluster.Collected read = cluster.read(
                 cluster.leader(partition),
                 partition,
-                TransactionalWriter.committed(new ReadSpec.From.Earliest(), false, Freshness.of(ReadConsistency.LEADER)));
+                TransactionalWriter.committed(
+                        new ReadSpec.From.Earliest(), false, Freshness.of(ReadConsistency.LEADER)));
         assertNull(read.refusal);
         NavigableMap<Long, String> keys = new TreeMap<>();
         for (StoredBatch batch : read.entries) {
-            keys.put(batch.baseOffset(), LossMarker.isOne(batch) ? "lost" : KeyedTopic.recordsOf(List.of(batch)).get(0).text().replace("=" + PADDING, ""));
+            keys.put(
+                    batch.baseOffset(),
+                    LossMarker.isOne(batch)
+                            ? "lost"
+                            : KeyedTopic.recordsOf(List.of(batch)).get(0).text().replace("=" + PADDING, ""));
         }
         return keys;
     }
 
     /** Each time that the refusal offers must be whole. */
     private RecoveryRefusedException refusal(Optional<Long> at) {
-        RecoveryRefusedException refused = assertThrows(RecoveryRefusedException.class, () -> plan(at, RestoreRequest.Reach.EXACT));
+        RecoveryRefusedException refused =
+                assertThrows(RecoveryRefusedException.class, () -> plan(at, RestoreRequest.Reach.EXACT));
         Pattern.compile("--at (\\S+Z)")
                 .matcher(refused.cure())
                 .results()
-                .forEach(time -> plan(Optional.of(Instant.parse(time.group(1)).toEpochMilli()), RestoreRequest.Reach.EXACT));
+                .forEach(time ->
+                        plan(Optional.of(Instant.parse(time.group(1)).toEpochMilli()), RestoreRequest.Reach.EXACT));
         return refused;
     }
 
@@ -184,8 +206,10 @@ class RestoreLossesTest {
     }
 
     private String firstPackOf(TopicPartition partition) {
-        ArchivedLog log = source.log(VirtualCluster.marks(source.cluster.leader(partition), partition).groupId());
-        return log.shelf().keyOfPack(log.newestManifest().base().packs().get(0).location().orElseThrow());
+        ArchivedLog log = source.log(VirtualCluster.marks(source.cluster.leader(partition), partition)
+                .groupId());
+        return log.shelf()
+                .keyOfPack(log.newestManifest().base().packs().get(0).location().orElseThrow());
     }
 
     @ParameterizedTest(name = "older objects have expired: {0}")
@@ -201,7 +225,10 @@ class RestoreLossesTest {
         NavigableMap<String, byte[]> whole = new TreeMap<>(bucket.objects);
         // Each kind of object of each group is as likely as any other.
         List<List<String>> kinds = List.copyOf(whole.keySet().stream()
-                .collect(Collectors.groupingBy(key -> key.replaceAll("/[^/.]*([.][0-9-]+)?(?=[.a-z]*$)", ""), TreeMap::new, Collectors.toList()))
+                .collect(Collectors.groupingBy(
+                        key -> key.replaceAll("/[^/.]*([.][0-9-]+)?(?=[.a-z]*$)", ""),
+                        TreeMap::new,
+                        Collectors.toList()))
                 .values());
         Prng prng = new Prng(ClusterSeed.of(7));
         for (int trial = Integer.getInteger("losses", 12); trial > 0; trial--) {
@@ -214,7 +241,9 @@ class RestoreLossesTest {
                 String key = keys.get(prng.nextInt(keys.size()));
                 int position = prng.nextInt(whole.get(key).length);
                 int way = prng.nextInt(3);
-                story.add(key + List.of(" is lost", " ends at " + position, " is damaged at " + position).get(way));
+                story.add(key
+                        + List.of(" is lost", " ends at " + position, " is damaged at " + position)
+                                .get(way));
                 switch (way) {
                     case 0 -> bucket.objects.remove(key);
                     case 1 -> bucket.objects.put(key, Arrays.copyOf(whole.get(key), position));
@@ -245,7 +274,10 @@ class RestoreLossesTest {
         Restored restored = restore(losses.isEmpty() ? RestoreRequest.Reach.EXACT : ACCEPTING);
         for (RestoredTopic topic : restored.plan().topics()) {
             if (!topic.state().isInternal()) {
-                assertNull(restored.machines().cluster.append(new TopicPartition(topic.state().name(), 0), KeyedTopic.batch(1, 0, 0, "k=v")).refusal);
+                assertNull(restored.machines()
+                        .cluster
+                        .append(new TopicPartition(topic.state().name(), 0), KeyedTopic.batch(1, 0, 0, "k=v"))
+                        .refusal);
             }
         }
     }
@@ -257,8 +289,12 @@ class RestoreLossesTest {
         // The first record of the ledger is aborted.
         flip(firstPackOf(LEDGER), 20);
         bucket.objects.remove(firstPackOf(TABLE));
-        ArchivedLog tiered = source.log(VirtualCluster.marks(source.cluster.leader(TIERED), TIERED).groupId());
-        flip(tiered.shelf().keyOf(tiered.newestManifest().snapshot().orElseThrow().name(Manifest.SNAPSHOT_SUFFIX)), 20);
+        ArchivedLog tiered = source.log(
+                VirtualCluster.marks(source.cluster.leader(TIERED), TIERED).groupId());
+        flip(
+                tiered.shelf()
+                        .keyOf(tiered.newestManifest().snapshot().orElseThrow().name(Manifest.SNAPSHOT_SUFFIX)),
+                20);
 
         Restored second = restore(RestoreRequest.Reach.EXACT);
         assertEquals(2, second.plan().replaced().size());
@@ -269,7 +305,8 @@ class RestoreLossesTest {
     }
 
     @Test
-    @DisplayName("gives up only those records of a lost pack that no interval has, and stops if more are lost after its plan")
+    @DisplayName(
+            "gives up only those records of a lost pack that no interval has, and stops if more are lost after its plan")
     void lostPack() {
         found(1);
         append(LEDGER, 3);
@@ -283,8 +320,12 @@ class RestoreLossesTest {
         restore(ACCEPTING);
 
         ArchivedLog log = source.log(stale.losses().get(0).group().groupId());
-        log.shelf().delete(log.only(at -> at.lastIndex() <= 4).items().stream().map(ArchivedLog.Item::name).toList());
-        assertThrows(RecoveryRefusedException.class, () -> stale.run(1, source.cluster.currentTimeMillis(), bytes -> {}));
+        log.shelf()
+                .delete(log.only(at -> at.lastIndex() <= 4).items().stream()
+                        .map(ArchivedLog.Item::name)
+                        .toList());
+        assertThrows(
+                RecoveryRefusedException.class, () -> stale.run(1, source.cluster.currentTimeMillis(), bytes -> {}));
     }
 
     @Test
@@ -297,16 +338,22 @@ class RestoreLossesTest {
         source.cluster.trim(LEDGER, 10).value();
         source.awaitReceipt();
         source.awaitReceipt();
-        ArchivedLog log = source.log(VirtualCluster.marks(source.cluster.leader(LEDGER), LEDGER).groupId());
+        ArchivedLog log = source.log(
+                VirtualCluster.marks(source.cluster.leader(LEDGER), LEDGER).groupId());
         ArchiveManifest kept = log.newestManifest();
-        log.shelf().delete(log.items().stream()
-                .filter(item -> !kept.needs().test(item) && (item.isManifest() || item.at().lastIndex() <= kept.snapshotIndex()))
-                .map(ArchivedLog.Item::name)
-                .toList());
+        log.shelf()
+                .delete(log.items().stream()
+                        .filter(item -> !kept.needs().test(item)
+                                && (item.isManifest() || item.at().lastIndex() <= kept.snapshotIndex()))
+                        .map(ArchivedLog.Item::name)
+                        .toList());
         Instant whole = Instant.ofEpochMilli(kept.madeMillis());
 
         assertTrue(refusal(Optional.of(millis)).cure().contains("--at " + whole));
-        String cure = assertThrows(RecoveryRefusedException.class, () -> RestorePoint.ofTopic(Folder.list(bucket).get(0), LEDGER.topic(), millis)).cure();
+        String cure = assertThrows(
+                        RecoveryRefusedException.class,
+                        () -> RestorePoint.ofTopic(Folder.list(bucket).get(0), LEDGER.topic(), millis))
+                .cure();
         assertTrue(cure.startsWith("choose a time from " + whole + " on; or bring back"), cure);
     }
 
@@ -315,7 +362,12 @@ class RestoreLossesTest {
         found(3);
         VirtualCluster cluster = source.cluster;
         cluster.create("idle", 1, 3, 0).value();
-        int lone = cluster.create("scratch", 1, 1, 0).value().partitions().get(0).replicas().get(0);
+        int lone = cluster.create("scratch", 1, 1, 0)
+                .value()
+                .partitions()
+                .get(0)
+                .replicas()
+                .get(0);
         append(LEDGER, 2);
         source.awaitReceipt();
         cluster.node(lone).kill();
@@ -329,7 +381,10 @@ class RestoreLossesTest {
     }
 
     private static long ledgerOf(ClusterRestore plan) {
-        return plan.topics().stream().filter(topic -> topic.state().name().equals(LEDGER.topic())).mapToLong(RestoredTopic::records).sum();
+        return plan.topics().stream()
+                .filter(topic -> topic.state().name().equals(LEDGER.topic()))
+                .mapToLong(RestoredTopic::records)
+                .sum();
     }
 
     @Test
@@ -343,6 +398,35 @@ class RestoreLossesTest {
         assertTrue(usual.partitionsWithMore() > 0);
         assertTrue(refusal(at).cure().contains("--past-receipt"));
         assertEquals(5, ledgerOf(plan(at, past)));
-        assertEquals(List.of("scratch/0"), restore(past).plan().behind().stream().map(GroupName::label).toList());
+        assertEquals(
+                List.of("scratch/0"),
+                restore(past).plan().behind().stream().map(GroupName::label).toList());
+    }
+
+    @Test
+    @DisplayName("of a topic takes them on request too, from the folder of the cluster that was lost")
+    void topicPastReceipt() {
+        long millis = stall();
+        NavigableMap<Long, String> archived = new TreeMap<>(written.get(LEDGER.topic()));
+        written.get(LEDGER.topic()).tailMap(2L).clear();
+        VirtualCluster cluster = restore(RestoreRequest.Reach.EXACT).machines().cluster;
+        Function<TopicRestore.Request, VirtualCluster.Answer<TopicRestore>> ask = request -> cluster.askMetadataLeader(
+                "a restore", (leader, then) -> leader.api().restoreTopic(request, then));
+        TopicSettings.Change same = TopicSettings.Change.NONE;
+
+        assertTrue(ask.apply(new TopicRestore.Request("ledger", "later", millis, same, true))
+                .isRefused());
+        assertTrue(ask.apply(new TopicRestore.Request("scratch", "later", millis, same, true, true))
+                .value()
+                .plan()
+                .contains("scratch/0 is known to be behind"));
+        cluster.poll(
+                "the topic",
+                () -> ask.apply(new TopicRestore.Request("ledger", "later", millis, same, false, true))
+                                .value()
+                                .stage()
+                        == TopicRestore.Stage.DONE);
+
+        assertEquals(archived.headMap(5L), read(cluster, new TopicPartition("later", 0)));
     }
 }

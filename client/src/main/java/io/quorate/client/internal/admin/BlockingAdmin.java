@@ -64,6 +64,12 @@ public final class BlockingAdmin implements Admin {
     }
 
     @Override
+    public RestoreInfo restoreTopicPastReceipt(
+            String topic, String newName, Instant at, TopicOptions changes, boolean dryRun) {
+        return await(() -> admin.restoreTopicPastReceipt(topic, newName, at, changes, dryRun));
+    }
+
+    @Override
     public TailInfo tail(String topic, int partition) {
         return await(() -> admin.tail(topic, partition));
     }

@@ -272,7 +272,24 @@ public final class ClusterAdmin implements AsyncAdmin {
     @Override
     public CompletableFuture<RestoreInfo> restoreTopic(
             String topic, String newName, Optional<Instant> at, TopicOptions changes, boolean dryRun) {
+        return restore(topic, newName, at, changes, dryRun, false);
+    }
+
+    @Override
+    public CompletableFuture<RestoreInfo> restoreTopicPastReceipt(
+            String topic, String newName, Instant at, TopicOptions changes, boolean dryRun) {
+        return restore(topic, newName, Optional.of(at), changes, dryRun, true);
+    }
+
+    private CompletableFuture<RestoreInfo> restore(
+            String topic,
+            String newName,
+            Optional<Instant> at,
+            TopicOptions changes,
+            boolean dryRun,
+            boolean isPastReceipt) {
         RestoreTopicRequest request = RestoreTopicRequest.newBuilder()
+                .setPastReceipt(isPastReceipt)
                 .setTopic(topic)
                 .setNewName(newName)
                 // 0 would mean the newest records.

@@ -107,7 +107,9 @@ final class FormerFolders {
 
     /** The folder of an unrelated cluster is read only once. Blocks. */
     private Optional<Newest> lookAt(long folder, Optional<Newest> before, boolean isFormer) {
-        if (!isFormer && before.filter(seen -> !seen.receipt().getClusterId().equals(clusterId)).isPresent()) {
+        if (!isFormer
+                && before.filter(seen -> !seen.receipt().getClusterId().equals(clusterId))
+                        .isPresent()) {
             return before;
         }
         try {

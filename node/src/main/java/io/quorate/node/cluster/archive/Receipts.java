@@ -294,7 +294,8 @@ final class Receipts {
 
     /** The registry is archived while receipts stall. So a restore can tell a partition that is behind from an idle one. */
     private void noteLate(List<GroupName> late) {
-        List<Long> groupIds = late.stream().limit(MAX_LATE).map(GroupName::groupId).toList();
+        List<Long> groupIds =
+                late.stream().limit(MAX_LATE).map(GroupName::groupId).toList();
         if (state().getUntilMs() > 0
                 && !groupIds.equals(state().getLateGroupIdsList())
                 && metadata.registry().features().isOn(Feature.ARCHIVE_HISTORIES)) {

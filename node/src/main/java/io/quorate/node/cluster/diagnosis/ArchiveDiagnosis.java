@@ -308,7 +308,8 @@ public record ArchiveDiagnosis(
                 Cause.ARCHIVE_RIVAL,
                 other.getWritten() ? Severity.WARNING : Severity.INFO,
                 "a second cluster with this cluster's id " + (other.getWritten() ? "writes" : "has written")
-                        + " into the folder " + other.getFolder() + " of the archive, so a restore of this one needs --source "
+                        + " into the folder " + other.getFolder()
+                        + " of the archive, so a restore of this one needs --source "
                         + newest.getFolder().replace("/", ""),
                 List.of(),
                 "only one of the two may serve clients; if the other is a rehearsal, stop it and remove its folder");

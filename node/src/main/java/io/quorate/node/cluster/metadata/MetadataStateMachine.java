@@ -305,7 +305,9 @@ public final class MetadataStateMachine implements StateMachine {
                 Map.of(),
                 settings,
                 Maintenance.NONE,
-                withoutFolder(archive.toBuilder().setUntilMs(source.getAtMs()).build()).toBuilder().setSource(source).build(),
+                withoutFolder(archive.toBuilder().setUntilMs(source.getAtMs()).build()).toBuilder()
+                        .setSource(source)
+                        .build(),
                 restores.allIn(0));
     }
 

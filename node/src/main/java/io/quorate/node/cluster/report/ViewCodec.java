@@ -177,7 +177,7 @@ public final class ViewCodec {
                                 .setWritten(former.isWritten())
                                 .setUntilMs(former.untilMillis())
                                 .setExpiresMs(former.expiresMillis())
-.setRival(former.isRival())
+                                .setRival(former.isRival())
                                 .build())
                         .toList());
         archive.setReceiptUrl(status.receiptUrl())

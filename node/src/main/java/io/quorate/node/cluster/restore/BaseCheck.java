@@ -65,7 +65,8 @@ final class BaseCheck {
 
     private Checked run() {
         Manifest base = cut.manifest().base();
-        List<String> found = base.packs().stream().flatMap(pack -> faultOf(pack).stream()).toList();
+        List<String> found =
+                base.packs().stream().flatMap(pack -> faultOf(pack).stream()).toList();
         for (long former : folder.last().getFormerFoldersList()) {
             base = base.withPlaces(originalsIn(former, badIn(base)));
         }
@@ -93,7 +94,8 @@ final class BaseCheck {
             }
             return isListed && !reads
                     ? Optional.empty()
-                    : Intact.faultOf(() -> Intact.readPack(shelf, at, pack.step(), pack.part(), pack.bytes(), bytes -> {}))
+                    : Intact.faultOf(() ->
+                                    Intact.readPack(shelf, at, pack.step(), pack.part(), pack.bytes(), bytes -> {}))
                             .map(StorageException::getMessage);
         });
     }
@@ -102,11 +104,13 @@ final class BaseCheck {
         if (bad.isEmpty()) {
             return bad;
         }
-        Set<Pack> rows = new LinkedHashSet<>(bad.stream().map(pack -> pack.at(Optional.empty())).toList());
+        Set<Pack> rows = new LinkedHashSet<>(
+                bad.stream().map(pack -> pack.at(Optional.empty())).toList());
         ArchivedLog log = ArchivedLog.list(new BucketShelf(shelf.bucket(), former, shelf.group()));
         return Intact.read(log::newestManifest).stream()
                 .flatMap(manifest -> manifest.base().packs().stream())
-                .filter(pack -> rows.contains(pack.at(Optional.empty())) && faultOf(pack).isEmpty())
+                .filter(pack -> rows.contains(pack.at(Optional.empty()))
+                        && faultOf(pack).isEmpty())
                 .toList();
     }
 
@@ -124,7 +128,12 @@ final class BaseCheck {
                 public void onLost(long fromOffset, long toOffset) {
                     long from = Math.max(fromOffset, cut.manifest().base().startOffset());
                     if (from < toOffset) {
-                        losses.add(new Loss(cut.name(), from, toOffset, pack.minAppendMillis(), faultOf(pack).orElseThrow()));
+                        losses.add(new Loss(
+                                cut.name(),
+                                from,
+                                toOffset,
+                                pack.minAppendMillis(),
+                                faultOf(pack).orElseThrow()));
                     }
                 }
             });
@@ -134,10 +143,15 @@ final class BaseCheck {
 
     /** The newest manifest from before all these packs. */
     private Optional<GroupCut> olderThan(List<Pack> bad) {
-        StepName first = Collections.min(bad.stream().map(pack -> pack.location().orElseThrow().step()).toList());
+        StepName first = Collections.min(
+                bad.stream().map(pack -> pack.location().orElseThrow().step()).toList());
         Set<Location> later = new LinkedHashSet<>();
-        all.manifests().stream().map(ArchivedLog.Item::at).filter(at -> at.step().compareTo(first) > 0).forEach(later::add);
-        ArchivedLog log = all.inHistoryOf(cut.manifest().base().name().generation()).only(at -> !later.contains(at));
+        all.manifests().stream()
+                .map(ArchivedLog.Item::at)
+                .filter(at -> at.step().compareTo(first) > 0)
+                .forEach(later::add);
+        ArchivedLog log =
+                all.inHistoryOf(cut.manifest().base().name().generation()).only(at -> !later.contains(at));
         return Intact.read(() -> with(log, log.manifestFor(cut.lastIndex())))
                 .filter(older -> badIn(older.manifest().base()).isEmpty()
                         && Intact.faultOf(older::snapshot).isEmpty()

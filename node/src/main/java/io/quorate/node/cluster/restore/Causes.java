@@ -112,7 +112,9 @@ final class Causes {
         Decisions coordinator = coordinatorOf(part.transaction);
         Decisions.Decision decision = coordinator.of(Decisions.Key.of(part.transaction));
         long decided = coordinator.cut.index();
-        boolean mayBeTorn = part.transaction.beganMillis() < lifeMillis || participant.mayEndEarly() || coordinator.cut.mayEndEarly();
+        boolean mayBeTorn = part.transaction.beganMillis() < lifeMillis
+                || participant.mayEndEarly()
+                || coordinator.cut.mayEndEarly();
         if (part.endIndex <= participant.index()) {
             boolean isDecided = decision.decidedIndex() != Decisions.NEVER;
             if (!isDecided && !mayBeTorn) {

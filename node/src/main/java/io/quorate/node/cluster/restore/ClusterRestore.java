@@ -18,8 +18,6 @@ import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.recovery.RestoredDirectory;
 import io.quorate.node.cluster.zone.Zones;
 import io.quorate.node.replication.base.DamagedBaseException;
-import io.quorate.node.replication.base.Location;
-import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
@@ -35,8 +33,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -97,15 +93,24 @@ public final class ClusterRestore {
                     "the cluster did not exist yet at " + Instant.ofEpochMilli(point.millis()), "choose a later time");
         }
         String clusterId = request.clusterId().orElse(folder.clusterId());
-        lives = histories.all().stream().flatMap(each -> each.folder().stream())
+        lives = histories.all().stream()
+                .flatMap(each -> each.folder().stream())
                 .filter(life -> List.of(folder.clusterId(), clusterId).contains(life.clusterId()))
                 .toList();
         latest = histories.latestAfter(folder);
         List<MetadataStateMachine> replayed = new ArrayList<>();
         Optional<StorageException> ofUsers = Intact.faultOf(() -> replayed.add(RegistryHistory.newest(latest)));
         newest = ofUsers.isEmpty() ? replayed.get(0) : point.registry();
-        if (ofUsers.isPresent() && losses.stream().noneMatch(loss -> loss.group().equals(GroupName.METADATA))) {
-            losses.add(0, new Loss(GroupName.METADATA, 0, Loss.END, point.millis(), String.valueOf(ofUsers.get().getMessage())));
+        if (ofUsers.isPresent()
+                && losses.stream().noneMatch(loss -> loss.group().equals(GroupName.METADATA))) {
+            losses.add(
+                    0,
+                    new Loss(
+                            GroupName.METADATA,
+                            0,
+                            Loss.END,
+                            point.millis(),
+                            String.valueOf(ofUsers.get().getMessage())));
         }
         if (!losses.isEmpty() && !(request.reach().acceptsLoss() && holdings.hasRegistry())) {
             throw holdings.refusal(losses, ofUsers.isEmpty());
@@ -194,7 +199,8 @@ public final class ClusterRestore {
 
     /** A fork leaves a second cluster in the bucket. That must not change the command for a disaster. */
     private static Optional<String> ownId(Histories histories, RestoreRequest request) {
-        return request.clusterId().filter(id -> histories.all().stream().anyMatch(life -> life.clusterId().equals(id)));
+        return request.clusterId().filter(id -> histories.all().stream()
+                .anyMatch(life -> life.clusterId().equals(id)));
     }
 
     private static <T> T refusingDamage(Folder folder, Supplier<T> work) {
@@ -207,7 +213,8 @@ public final class ClusterRestore {
             }
             throw new RecoveryRefusedException(
                     "the archive cannot give that time back: " + fault.getMessage(),
-                    "repeat the command, which plans anew; `quorate archive verify` names all such objects in " + folder.name());
+                    "repeat the command, which plans anew; `quorate archive verify` names all such objects in "
+                            + folder.name());
         }
     }
 
@@ -238,8 +245,8 @@ public final class ClusterRestore {
     /** The faults of older packs whose records all come from other objects. */
     public List<String> replaced() {
         return holdings.groups().stream()
-                .flatMap(group -> group.faults().stream()
-                        .filter(fault -> group.losses().stream().noneMatch(loss -> loss.cause().equals(fault))))
+                .flatMap(group -> group.faults().stream().filter(fault -> group.losses().stream()
+                        .noneMatch(loss -> loss.cause().equals(fault))))
                 .toList();
     }
 
@@ -345,7 +352,13 @@ public final class ClusterRestore {
                 new EntryId(point.folder().generation(), cut.lastIndex()),
                 0,
                 point.registry()
-                        .restoredAs(topics.stream().map(RestoredTopic::state).toList(), newest, StoredArchive.Source.newBuilder().setFolder(order.getFolder()).setAtMs(order.getAtMs()).build()),
+                        .restoredAs(
+                                topics.stream().map(RestoredTopic::state).toList(),
+                                newest,
+                                StoredArchive.Source.newBuilder()
+                                        .setFolder(order.getFolder())
+                                        .setAtMs(order.getAtMs())
+                                        .build()),
                 new Membership(List.of(voter)).encode());
     }
 

@@ -5,7 +5,6 @@ import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble.Kind;
-import io.quorate.node.api.Breaks;
 import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchivedLog;
@@ -60,7 +59,9 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
         BucketShelf shelf = Receipt.shelfOf(bucket, id);
         List<Receipt> all = Receipt.list(shelf, 0);
         // A cluster claims its folder with a receipt before it writes anything else, and may have done so just now.
-        if (all.isEmpty() && !groupIds(bucket, id).isEmpty() && Receipt.list(shelf, 0).isEmpty()) {
+        if (all.isEmpty()
+                && !groupIds(bucket, id).isEmpty()
+                && Receipt.list(shelf, 0).isEmpty()) {
             onFault.accept(new BucketException(
                     Kind.MISSING, shelf.keyOf(""), "has no receipt, so this folder cannot be restored", null));
         }

@@ -140,14 +140,15 @@ final class GroupCopy implements AutoCloseable {
         public void onLost(long fromOffset, long toOffset) {
             long from = Math.max(fromOffset, plan.cut().manifest().base().startOffset());
             if (from < toOffset
-                    && plan.losses().stream().noneMatch(loss -> loss.fromOffset() <= from && toOffset <= loss.toOffset())) {
+                    && plan.losses().stream()
+                            .noneMatch(loss -> loss.fromOffset() <= from && toOffset <= loss.toOffset())) {
                 throw new BucketException(
                         ArchiveTrouble.Kind.MISSING,
                         plan.cut().log().shelf().keyOf(""),
                         "has lost records from offset " + from + " on since the plan was made",
                         null);
             }
-copy.onLost(fromOffset, toOffset);
+            copy.onLost(fromOffset, toOffset);
         }
     }
 

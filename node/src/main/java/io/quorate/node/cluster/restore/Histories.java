@@ -73,7 +73,8 @@ public final class Histories {
      */
     Folder choose(Optional<String> source, OptionalLong atMillis, boolean isPastReceipt) {
         List<History> named = named(source);
-        List<Folder> folders = named.stream().flatMap(each -> each.folder().stream()).toList();
+        List<Folder> folders =
+                named.stream().flatMap(each -> each.folder().stream()).toList();
         if (folders.isEmpty()) {
             throw new RecoveryRefusedException(
                     "the folder " + named.get(0).name() + " has no complete backup", choices(named));
@@ -82,12 +83,14 @@ public final class Histories {
         Predicate<Folder> reaches =
                 folder -> atMillis.isEmpty() || (isPastReceipt ? at >= folder.fromMillis() : folder.covers(at));
         List<History> begun = named.stream()
-                .filter(each -> each.beganMillis() <= at || each.folder().filter(reaches).isPresent())
+                .filter(each -> each.beganMillis() <= at
+                        || each.folder().filter(reaches).isPresent())
                 .toList();
         List<History> meant = lastOf(begun);
         if (meant.size() > 1) {
             throw new RecoveryRefusedException(
-                    bucket.url() + " has several histories of the cluster " + meant.get(0).clusterId(),
+                    bucket.url() + " has several histories of the cluster "
+                            + meant.get(0).clusterId(),
                     "name the folder of one with --source: " + choices(meant));
         }
         return meant.stream()
@@ -105,7 +108,8 @@ public final class Histories {
         }
         List<String> clusters = all.stream().map(History::clusterId).distinct().toList();
         List<History> named = all.stream()
-                .filter(each -> source.map(List.of(each.clusterId(), each.name(), BucketShelf.nameOf(each.id()))::contains)
+                .filter(each -> source.map(
+                                List.of(each.clusterId(), each.name(), BucketShelf.nameOf(each.id()))::contains)
                         .orElse(clusters.size() == 1))
                 .toList();
         if (named.isEmpty()) {
@@ -145,13 +149,15 @@ public final class Histories {
     private String choices(List<History> some) {
         return some.stream()
                 .sorted(Comparator.comparing(each -> each.folder().isEmpty()))
-                .map(each -> each.name() + " (" + each.description() + ")" + (each.folder().isEmpty() ? insteadOf(each) : ""))
+                .map(each -> each.name() + " (" + each.description() + ")"
+                        + (each.folder().isEmpty() ? insteadOf(each) : ""))
                 .collect(Collectors.joining("; "));
     }
 
     private String insteadOf(History claimed) {
         return claimed.source()
-                .map(from -> " cannot be restored, but `--source " + HexFormat.of().toHexDigits(from.getFolder())
+                .map(from -> " cannot be restored, but `--source "
+                        + HexFormat.of().toHexDigits(from.getFolder())
                         + " --at " + Instant.ofEpochMilli(from.getAtMs())
                         + (isPastReceipt(from) ? " --past-receipt" : "") + "` gives the state with which it began")
                 .orElse(" cannot be restored; if a restore has begun it, repeat the --source and --at of that");

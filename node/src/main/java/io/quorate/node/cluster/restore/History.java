@@ -39,20 +39,26 @@ public record History(
         List<Receipt> newestFirst = new ArrayList<>(oldestFirst);
         Collections.reverse(newestFirst);
         // The faults of a folder's claims matter only while it has nothing else.
-        return firstIntact(shelf, newestFirst, folder.isEmpty() ? onFault : fault -> {}).map(newest -> {
-            long beganMillis = newest.getBeganMs() > 0
-                    ? newest.getBeganMs()
-                    : firstIntact(shelf, oldestFirst, fault -> {}).orElse(newest).getWrittenMs();
-            // The name of a damaged receipt still has its time.
-            long writtenMillis = Math.max(newest.getWrittenMs(), newestFirst.get(0).untilMillis());
-            return new History(
-                    id,
-                    newest.getClusterId(),
-                    Math.min(beganMillis, writtenMillis),
-                    writtenMillis,
-                    Optional.of(newest).filter(ArchiveReceipt::hasSource).map(ArchiveReceipt::getSource),
-                    folder);
-        });
+        return firstIntact(shelf, newestFirst, folder.isEmpty() ? onFault : fault -> {})
+                .map(newest -> {
+                    long beganMillis = newest.getBeganMs() > 0
+                            ? newest.getBeganMs()
+                            : firstIntact(shelf, oldestFirst, fault -> {})
+                                    .orElse(newest)
+                                    .getWrittenMs();
+                    // The name of a damaged receipt still has its time.
+                    long writtenMillis =
+                            Math.max(newest.getWrittenMs(), newestFirst.get(0).untilMillis());
+                    return new History(
+                            id,
+                            newest.getClusterId(),
+                            Math.min(beganMillis, writtenMillis),
+                            writtenMillis,
+                            Optional.of(newest)
+                                    .filter(ArchiveReceipt::hasSource)
+                                    .map(ArchiveReceipt::getSource),
+                            folder);
+                });
     }
 
     private static Optional<ArchiveReceipt> firstIntact(
@@ -84,7 +90,9 @@ public record History(
 
     /** Says for people what it has, and where it came from. */
     public String description() {
-        return folder.map(Folder::times).orElse("begun at " + Instant.ofEpochMilli(beganMillis) + ", with no receipt of a complete backup")
+        return folder.map(Folder::times)
+                        .orElse("begun at " + Instant.ofEpochMilli(beganMillis)
+                                + ", with no receipt of a complete backup")
                 + source.map(from -> ", restored from " + HexFormat.of().toHexDigits(from.getFolder()) + " as of "
                                 + Instant.ofEpochMilli(from.getAtMs()))
                         .orElse("");

@@ -39,11 +39,14 @@ final class Holdings {
         this.point = point;
         this.verifies = verifies;
         this.workers = workers;
-        long packBytes = point.cuts().stream().mapToLong(cut -> cut.manifest().base().bytes()).sum();
+        long packBytes = point.cuts().stream()
+                .mapToLong(cut -> cut.manifest().base().bytes())
+                .sum();
         boolean reads = verifies || packBytes <= ALWAYS_READ_BYTES;
         unreadBytes = reads ? 0 : packBytes;
         workers.forEach(
-                List.copyOf(point.cuts()), cut -> groups.put(cut.name().groupId(), BaseCheck.of(point.folder(), cut, reads)));
+                List.copyOf(point.cuts()),
+                cut -> groups.put(cut.name().groupId(), BaseCheck.of(point.folder(), cut, reads)));
     }
 
     BaseCheck.Checked of(long groupId) {
@@ -68,7 +71,9 @@ final class Holdings {
     RecoveryRefusedException refusal(List<Loss> losses, boolean offersTimes) {
         List<String> cures = new ArrayList<>(List.of("bring back the objects, which `quorate archive verify` names"));
         if (offersTimes) {
-            wholeTimes().forEach(millis -> cures.add("restore with --at " + Instant.ofEpochMilli(millis) + ", which is whole"));
+            wholeTimes()
+                    .forEach(millis ->
+                            cures.add("restore with --at " + Instant.ofEpochMilli(millis) + ", which is whole"));
         }
         if (hasRegistry()) {
             cures.add("add --accept-loss to restore all the rest");
@@ -76,7 +81,10 @@ final class Holdings {
         return new RecoveryRefusedException(
                 "the folder " + point.folder().name() + " cannot give all of " + Instant.ofEpochMilli(point.millis())
                         + " back: "
-                        + losses.stream().limit(NAMED_LOSSES).map(Loss::sentence).collect(Collectors.joining("; "))
+                        + losses.stream()
+                                .limit(NAMED_LOSSES)
+                                .map(Loss::sentence)
+                                .collect(Collectors.joining("; "))
                         + (losses.size() > NAMED_LOSSES ? "; and " + (losses.size() - NAMED_LOSSES) + " more" : ""),
                 String.join("; or ", cures));
     }
@@ -90,7 +98,10 @@ final class Holdings {
                 .flatMap(cut -> LogCut.wholeAgainMillis(folder.logOf(cut.name().groupId()), cut.lastIndex()).stream())
                 .reduce(0L, Math::max);
         // Without the lost entries, only a receipt may show that a log is whole.
-        long receipted = folder.receipts().stream().mapToLong(Receipt::untilMillis).filter(millis -> millis <= before - Receipt.SKEW_MILLIS).reduce(0, Math::max);
+        long receipted = folder.receipts().stream()
+                .mapToLong(Receipt::untilMillis)
+                .filter(millis -> millis <= before - Receipt.SKEW_MILLIS)
+                .reduce(0, Math::max);
         return Stream.of(Stream.of(before, receipted), Stream.of(after, folder.untilMillis()))
                 .flatMap(times -> times.filter(this::isWhole).findFirst().stream())
                 .distinct()
@@ -101,8 +112,11 @@ final class Holdings {
         try {
             return millis != point.millis()
                     && Intact.read(() -> new Holdings(
-                                    RestorePoint.find(point.folder(), OptionalLong.of(millis), workers), verifies, workers))
-                            .filter(other -> other.hasRegistry() && other.losses().isEmpty())
+                                    RestorePoint.find(point.folder(), OptionalLong.of(millis), workers),
+                                    verifies,
+                                    workers))
+                            .filter(other ->
+                                    other.hasRegistry() && other.losses().isEmpty())
                             .isPresent();
         } catch (RecoveryRefusedException refused) {
             return false;

@@ -63,7 +63,8 @@ final class Intact {
 
     /** Whether all entries from a manifest's snapshot to this index can be read. */
     static boolean hasTail(ArchivedLog log, ArchiveManifest manifest, long lastIndex) {
-        return faultOf(() -> log.read(manifest.snapshotIndex() + 1, lastIndex, entry -> true)).isEmpty();
+        return faultOf(() -> log.read(manifest.snapshotIndex() + 1, lastIndex, entry -> true))
+                .isEmpty();
     }
 
     /**

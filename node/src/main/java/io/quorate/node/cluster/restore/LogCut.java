@@ -11,7 +11,6 @@ import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
-import io.quorate.node.replication.base.DamagedBaseException;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
@@ -170,8 +169,8 @@ final class LogCut {
         nextOffsets.put(firstIndex, start.first().snapshotOffset());
         reader.ifPresent(found -> start.snapshot().map(GroupLog::toGroup).ifPresent(found::restore));
         visited = start.snapshot().map(Snapshot::last).orElse(EntryId.NONE);
-        Optional<StorageException> ofTail =
-                Intact.faultOf(() -> log.read(firstIndex + 1, log.reachFrom(firstIndex), entry -> visit(entry, reader)));
+        Optional<StorageException> ofTail = Intact.faultOf(
+                () -> log.read(firstIndex + 1, log.reachFrom(firstIndex), entry -> visit(entry, reader)));
         long reach = ofTail.isPresent() ? visited.index() : log.reachFrom(firstIndex);
         nearCut = log.only(at -> at.lastIndex() >= start.near().snapshotIndex() && at.firstIndex() <= visited.index());
         long needed = vouched.map(ArchivedEnd::getIndex).orElseGet(() -> knownEndOf(listed));
@@ -208,10 +207,11 @@ final class LogCut {
     /** The base keeps its records if the log reaches its floor. It may know of later trims and outcomes than the log. */
     private GroupCut remainsOf(ArchivedLog log, ArchiveManifest near) {
         Manifest base = near.base();
-        Optional<ArchiveManifest> manifest = base.floor() <= nextOffset() && base.floorEntry().index() <= index
-                ? Optional.of(near.withBase(base.successor(base.name(), visited)))
-                : Intact.read(() -> Intact.manifestsOf(log).manifestFor(index))
-                        .filter(older -> Intact.hasTail(log, older, index));
+        Optional<ArchiveManifest> manifest =
+                base.floor() <= nextOffset() && base.floorEntry().index() <= index
+                        ? Optional.of(near.withBase(base.successor(base.name(), visited)))
+                        : Intact.read(() -> Intact.manifestsOf(log).manifestFor(index))
+                                .filter(older -> Intact.hasTail(log, older, index));
         return manifest.map(found -> new GroupCut(name, log, found, index, nextOffset(), isVouched()))
                 .orElse(new GroupCut(name, log, ArchiveManifest.NONE, 0, 0, isVouched()));
     }
@@ -236,7 +236,8 @@ final class LogCut {
         wholeAgainMillis(log, reach).ifPresent(millis -> times.add("from " + Instant.ofEpochMilli(millis) + " on"));
         return new RecoveryRefusedException(
                 "the archive of " + name.label() + " lacks the entries after index " + reach + ", in "
-                        + fault.map(StorageException::getMessage).orElse(log.shelf().keyOf("")),
+                        + fault.map(StorageException::getMessage)
+                                .orElse(log.shelf().keyOf("")),
                 (times.isEmpty() ? "" : "choose a time " + String.join(", or ", times) + "; or ")
                         + "bring back the missing or damaged objects, which `quorate archive verify` names");
     }

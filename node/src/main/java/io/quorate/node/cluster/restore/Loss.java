@@ -4,7 +4,6 @@ package io.quorate.node.cluster.restore;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.replication.group.GroupName;
 import java.time.Instant;
-import java.util.List;
 
 /**
  * A part of a group's log that no object of the archive can give back.

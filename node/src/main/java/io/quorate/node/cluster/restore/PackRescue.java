@@ -88,16 +88,17 @@ final class PackRescue {
         for (ArchivedLog.Item other : others.packsByFirstIndex(index - 1)) {
             if (isWithin.get()) {
                 // The records of a damaged one are lost too.
-                Intact.faultOf(() -> others.read(Math.max(index, other.at().firstIndex()), other.at().lastIndex(), entry -> {
-                    isWithin.set(entry.nextOffset() <= toOffset);
-                    if (isWithin.get()) {
-                        index = entry.index() + 1;
-                        if (entry.type() == EntryType.RECORDS && entry.baseOffset() >= offset) {
-                            offer(log, PartitionLog.batchOf(entry), visitor);
-                        }
-                    }
-                    return isWithin.get();
-                }));
+                Intact.faultOf(() -> others.read(
+                        Math.max(index, other.at().firstIndex()), other.at().lastIndex(), entry -> {
+                            isWithin.set(entry.nextOffset() <= toOffset);
+                            if (isWithin.get()) {
+                                index = entry.index() + 1;
+                                if (entry.type() == EntryType.RECORDS && entry.baseOffset() >= offset) {
+                                    offer(log, PartitionLog.batchOf(entry), visitor);
+                                }
+                            }
+                            return isWithin.get();
+                        }));
             }
         }
     }

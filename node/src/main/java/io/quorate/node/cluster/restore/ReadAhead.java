@@ -33,7 +33,8 @@ record ReadAhead(BucketShelf shelf) implements Shelf {
                 long end = position + target.remaining();
                 if (position < from || (end > from + piece.length && !isLast)) {
                     int length = Math.max(PIECE_BYTES, target.remaining());
-                    piece = Intact.read(() -> shelf.bucket().get(key, position, length)).orElse(new byte[0]);
+                    piece = Intact.read(() -> shelf.bucket().get(key, position, length))
+                            .orElse(new byte[0]);
                     from = position;
                     isLast = piece.length < length;
                 }

@@ -129,11 +129,16 @@ public final class RestorePoint {
 
     /** @param ending the groups of a topic that was deleted at this time. They keep all that they have */
     private RestorePoint(
-            Folder folder, long millis, Terms terms, Predicate<GroupName> isWanted, List<GroupName> ending, Workers workers) {
+            Folder folder,
+            long millis,
+            Terms terms,
+            Predicate<GroupName> isWanted,
+            List<GroupName> ending,
+            Workers workers) {
         this.folder = folder;
         this.millis = millis;
         this.terms = terms;
-this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(millis);
+        this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(millis);
         receipt.ifPresent(found -> found.getEndsList().forEach(end -> ends.put(end.getGroupId(), end)));
         if (millis == folder.untilMillis()) {
             folder.receiptFromFuture().ifPresent(found -> found.getEndsList()
@@ -178,7 +183,8 @@ this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(mill
                         .toList(),
                 log -> found.put(log.name().groupId(), log.result()));
         partitionsWithMore = logs.values().stream()
-                .filter(log -> log.hasMore() && InternalTopic.holdsRecords(log.name().topic()))
+                .filter(log ->
+                        log.hasMore() && InternalTopic.holdsRecords(log.name().topic()))
                 .count();
         logs.put(first.name().groupId(), ofRegistry);
         losses = cuts.values().stream()
@@ -243,7 +249,17 @@ this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(mill
         if (atMillis < folder.fromMillis()) {
             throw Folder.outside(atMillis, List.of(folder));
         }
-        return ofGroups(folder, atMillis, name -> name.topic().equals(topic), List.of());
+        return ofGroups(folder, atMillis, Terms.EXACT, name -> name.topic().equals(topic), List.of());
+    }
+
+    /** Like {@link #ofTopic}, for a time after the last receipt and without a flush; see {@link #behind}. */
+    public static RestorePoint ofTopicPastReceipt(Folder folder, String topic, long atMillis) {
+        return ofGroups(
+                folder,
+                atMillis,
+                new Terms(false, true, false),
+                name -> name.topic().equals(topic),
+                List.of());
     }
 
     /** Cuts a deleted topic after all that the archive has of it. */
@@ -255,6 +271,7 @@ this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(mill
         return ofGroups(
                 folder,
                 deleted.millis(),
+                Terms.EXACT,
                 none -> false,
                 IntStream.range(0, topic.partitions().size())
                         .mapToObj(number ->
@@ -263,12 +280,12 @@ this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(mill
     }
 
     private static RestorePoint ofGroups(
-            Folder folder, long millis, Predicate<GroupName> isWanted, List<GroupName> ending) {
+            Folder folder, long millis, Terms terms, Predicate<GroupName> isWanted, List<GroupName> ending) {
         try {
             return new RestorePoint(
                     folder,
                     millis,
-                    Terms.EXACT,
+                    terms,
                     isWanted.or(name -> name.topic().equals(TransactionApi.TOPIC)),
                     ending,
                     Workers.ONE);

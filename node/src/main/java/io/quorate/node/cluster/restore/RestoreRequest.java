@@ -37,7 +37,11 @@ public record RestoreRequest(
     }
 
     public RestoreRequest(
-            Optional<String> source, Optional<Time> at, List<Integer> nodes, Optional<String> clusterId, boolean liftsRetention) {
+            Optional<String> source,
+            Optional<Time> at,
+            List<Integer> nodes,
+            Optional<String> clusterId,
+            boolean liftsRetention) {
         this(source, at, nodes, clusterId, liftsRetention, Reach.EXACT);
     }
 

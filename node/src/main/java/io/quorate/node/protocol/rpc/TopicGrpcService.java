@@ -177,7 +177,8 @@ public final class TopicGrpcService implements BindableService {
                         request.getNewName().isEmpty() ? request.getTopic() : request.getNewName(),
                         Requests.number("at_ms", request.getAtMs()),
                         settings(request.getConfig(), SettingsCodec.decode(request.getSettingsList())),
-                        request.getDryRun());
+                        request.getDryRun(),
+                        request.getPastReceipt());
                 CurrentCall.grant()
                         .node()
                         .restoreTopic(asked, result -> Answers.send(client, result, TopicGrpcService::toProto));

@@ -28,19 +28,33 @@ class HistoryTest {
                         .setUntilMs(untilMillis)
                         .addEnds(ArchivedEnd.newBuilder().setTerm(generation))
                         .build());
-return new History(generation, "test", fromMillis, untilMillis, Optional.empty(), Optional.of(folder));
+        return new History(generation, "test", fromMillis, untilMillis, Optional.empty(), Optional.of(folder));
     }
 
     @Test
     @DisplayName("tells its beginning and its source in the bytes of level 4")
     void bytes() {
-        StoredArchive.Source source = StoredArchive.Source.newBuilder().setFolder(7).setAtMs(5).build();
+        StoredArchive.Source source =
+                StoredArchive.Source.newBuilder().setFolder(7).setAtMs(5).build();
         String hex = "6806720b0907000000000000001005";
 
-        assertEquals(hex, HexFormat.of().formatHex(ArchiveReceipt.newBuilder().setBeganMs(6).setSource(source).build().toByteArray()));
+        assertEquals(
+                hex,
+                HexFormat.of()
+                        .formatHex(ArchiveReceipt.newBuilder()
+                                .setBeganMs(6)
+                                .setSource(source)
+                                .build()
+                                .toByteArray()));
         assertEquals(
                 hex + "7a0103",
-                HexFormat.of().formatHex(StoredArchive.newBuilder().setBeganMs(6).setSource(source).addLateGroupIds(3).build().toByteArray()));
+                HexFormat.of()
+                        .formatHex(StoredArchive.newBuilder()
+                                .setBeganMs(6)
+                                .setSource(source)
+                                .addLateGroupIds(3)
+                                .build()
+                                .toByteArray()));
     }
 
     @ParameterizedTest(name = "{0}")

@@ -66,8 +66,10 @@ final class Namesakes {
                         new Found(gone.topic(), gone.millis(), true, () -> RestorePoint.ofDeleted(folder, gone)),
                         gone.origin()));
         long atMillis = hasTime ? request.atMillis() : untilMillis;
-        if (atMillis >= folder.fromMillis() && atMillis <= untilMillis && (!hasTime || found.isEmpty())) {
-            RestorePoint point = RestorePoint.ofTopic(folder, request.source(), atMillis);
+        if (reaches(folder, untilMillis, atMillis) && (!hasTime || found.isEmpty())) {
+            RestorePoint point = atMillis > untilMillis
+                    ? RestorePoint.ofTopicPastReceipt(folder, request.source(), atMillis)
+                    : RestorePoint.ofTopic(folder, request.source(), atMillis);
             point.registry()
                     .topic(request.source())
                     .filter(topic ->
@@ -76,6 +78,10 @@ final class Namesakes {
                             new Found(topic, atMillis, false, () -> point),
                             point.registry().restores().of(topic.name())));
         }
+    }
+
+    boolean reaches(Folder folder, long untilMillis, long atMillis) {
+        return atMillis >= folder.fromMillis() && (atMillis <= untilMillis || request.isPastReceipt());
     }
 
     private void add(Found topic, Optional<StoredRestore> origin) {

@@ -58,7 +58,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         long atMillis = request.atMillis();
         Namesakes namesakes = new Namesakes(request);
         namesakes.add(present, untilMillis);
-        boolean isCovered = atMillis >= present.fromMillis() && atMillis <= untilMillis;
+        boolean isCovered = namesakes.reaches(present, untilMillis, atMillis);
         List<String> doubts = new ArrayList<>();
         for (long id : formers) {
             boolean hasOne = !namesakes.all().isEmpty();
@@ -72,7 +72,8 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                                 || untilMillis - life.untilMillis()
                                         <= present.last().getKeepMs());
                 former.ifPresent(life -> namesakes.add(life, life.untilMillis()));
-                isCovered = former.filter(life -> life.covers(atMillis)).isPresent();
+                isCovered = former.filter(life -> namesakes.reaches(life, life.untilMillis(), atMillis))
+                        .isPresent();
             } catch (StorageException | RecoveryRefusedException fault) {
                 if (!hasOne
                         || (fault instanceof StorageException failed
@@ -126,6 +127,12 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
             sentences.add("retention deletes at once the records that are older than "
                     + TimeSpan.format(Duration.ofMillis(settings.get(TopicSetting.RETENTION_MS)))
                     + "; --retention 0 keeps them");
+        }
+        if (point.isPastReceipt()) {
+            sentences.add("no receipt of the folder " + point.folder().name() + " covers the time after "
+                    + Instant.ofEpochMilli(point.folder().untilMillis())
+                    + ", so any partition may lack later records, and later transactions may be torn");
+            point.behind().forEach(partition -> sentences.add(partition.label() + " is known to be behind"));
         }
         if (!lacking.isEmpty()) {
             sentences.add("the archive has nothing of " + lacking.size() + " of the partitions, such as "
