@@ -121,10 +121,10 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
     public static RecoveryRefusedException outside(long atMillis, List<Folder> lives) {
         return new RecoveryRefusedException(
                 "the archive does not reach " + Instant.ofEpochMilli(atMillis),
-                "choose a time " + lives.stream().map(Folder::times).collect(Collectors.joining(", or "))
-                        + (lives.stream().anyMatch(life -> life.untilMillis() < atMillis)
-                                ? "; --past-receipt also takes the records that were archived after the last receipt"
-                                : ""));
+                (lives.stream().anyMatch(life -> life.untilMillis() < atMillis)
+                                ? "add --past-receipt to take what was archived after the last receipt, or "
+                                : "")
+                        + "choose a time " + lives.stream().map(Folder::times).collect(Collectors.joining(", or ")));
     }
 
     public String name() {
