@@ -23,6 +23,7 @@ final class ReachOptions {
     private boolean verifies;
 
     RestoreRequest.Reach reach() {
-        return new RestoreRequest.Reach(acceptsLoss, isPastReceipt, verifies);
+        return new RestoreRequest.Reach(
+                acceptsLoss, isPastReceipt, verifies ? Long.MAX_VALUE : RestoreRequest.Reach.USUAL_READ_BYTES);
     }
 }

@@ -53,7 +53,7 @@ class RestoreLossesTest {
     /** Seven records fill a segment. */
     private static final String PADDING = "x".repeat(36_000);
 
-    private static final RestoreRequest.Reach ACCEPTING = new RestoreRequest.Reach(true, false, false);
+    private static final RestoreRequest.Reach ACCEPTING = new RestoreRequest.Reach(true, false, Long.MAX_VALUE);
     private static final TopicPartition TABLE = CompactedTopic.TABLE;
     private static final TopicPartition LEDGER = new TopicPartition("ledger", 0);
     private static final TopicPartition TIERED = new TopicPartition("tiered", 0);
@@ -329,6 +329,25 @@ class RestoreLossesTest {
     }
 
     @Test
+    @DisplayName(
+            "says how much it has not read of a large archive, but reads a pack that the cluster has found damaged")
+    void large() {
+        found(1);
+        append(LEDGER, 10);
+        source.awaitReceipt();
+        String key = firstPackOf(LEDGER);
+        flip(key, 100_000);
+        RestoreRequest.Reach hasty = new RestoreRequest.Reach(true, false, 1_000);
+
+        assertEquals(
+                bucket.objects.get(key).length, plan(Optional.empty(), hasty).unreadBytes());
+        assertEquals(List.of(), plan(Optional.empty(), hasty).losses());
+
+        bucket.objects.put(key + ".damaged", new byte[0]);
+        assertEquals(2, plan(Optional.empty(), hasty).losses().get(0).fromOffset());
+    }
+
+    @Test
     @DisplayName("offers a later time, if one partition's history was deleted too early")
     void deletedEarly() {
         found(1);
@@ -391,7 +410,7 @@ class RestoreLossesTest {
     @DisplayName("takes the records after the last receipt on request, and names the partition that is behind")
     void pastReceipt() {
         Optional<Long> at = Optional.of(stall());
-        RestoreRequest.Reach past = new RestoreRequest.Reach(false, true, false);
+        RestoreRequest.Reach past = new RestoreRequest.Reach(false, true, 0);
 
         ClusterRestore usual = plan(Optional.empty(), RestoreRequest.Reach.EXACT);
         assertEquals(2, ledgerOf(usual));

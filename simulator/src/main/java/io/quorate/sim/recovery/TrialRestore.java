@@ -93,5 +93,8 @@ final class TrialRestore {
 
         @Override
         public void onDeleted(String key) {}
+
+        @Override
+        public void onMended(String key) {}
     }
 }

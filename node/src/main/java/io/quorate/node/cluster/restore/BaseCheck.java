@@ -44,6 +44,7 @@ final class BaseCheck {
     private final BucketShelf shelf;
     private final ArchivedLog all;
     private final Set<Bucket.Entry> objects = new LinkedHashSet<>();
+    private final Set<Location> noted = new LinkedHashSet<>();
     private final boolean reads;
     private final Map<Location, Optional<String>> faults = new LinkedHashMap<>();
 
@@ -54,9 +55,10 @@ final class BaseCheck {
         this.shelf = cut.log().shelf();
         this.all = ArchivedLog.list(shelf);
         all.items().forEach(item -> objects.add(new Bucket.Entry(item.name(), item.bytes())));
+        all.items().stream().filter(ArchivedLog.Item::isNoteOnPack).forEach(note -> noted.add(note.at()));
     }
 
-    /** @param reads false to check only the names and sizes */
+    /** @param reads false to check only the names and sizes, and the packs that the cluster has found damaged */
     static Checked of(Folder folder, GroupCut cut, boolean reads) {
         return cut.manifest().base().packs().isEmpty()
                 ? new Checked(cut, List.of(), List.of(), List.of())
@@ -92,7 +94,7 @@ final class BaseCheck {
             if (isListed && !objects.contains(new Bucket.Entry(at.name(Pack.SUFFIX), pack.bytes()))) {
                 return Optional.of(shelf.keyOfPack(at) + " is missing, or a part of it");
             }
-            return isListed && !reads
+            return isListed && !reads && !noted.contains(at)
                     ? Optional.empty()
                     : Intact.faultOf(() ->
                                     Intact.readPack(shelf, at, pack.step(), pack.part(), pack.bytes(), bytes -> {}))

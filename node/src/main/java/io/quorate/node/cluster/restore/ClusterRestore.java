@@ -85,7 +85,7 @@ public final class ClusterRestore {
         this.workers = workers;
         Folder folder = point.folder();
         this.histories = histories;
-        holdings = new Holdings(point, request.reach().verifies(), workers);
+        holdings = new Holdings(point, request.reach().readBytes(), workers);
         losses = new ArrayList<>(holdings.losses());
         // The first receipts of a new cluster allow for wrong clocks, and so may state a time before its first entry.
         if (!holdings.hasRegistry() && losses.isEmpty()) {

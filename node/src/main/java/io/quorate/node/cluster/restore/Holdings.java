@@ -19,9 +19,6 @@ import java.util.stream.Stream;
 /** All that a folder can give back of a whole cluster for a time, and all that it cannot. */
 final class Holdings {
 
-    /** Older records are read up to this size unless the request asks for all. It bounds the time of a restore. */
-    private static final long ALWAYS_READ_BYTES = 1L << 30;
-
     private static final int NAMED_LOSSES = 10;
 
     final RestorePoint point;
@@ -29,20 +26,20 @@ final class Holdings {
     /** The size of the packs that are only known to be there. */
     final long unreadBytes;
 
-    private final boolean verifies;
+    private final long readBytes;
     private final RestorePoint.Workers workers;
 
     /** By group id. */
     private final Map<Long, BaseCheck.Checked> groups = Collections.synchronizedMap(new TreeMap<>());
 
-    Holdings(RestorePoint point, boolean verifies, RestorePoint.Workers workers) {
+    Holdings(RestorePoint point, long readBytes, RestorePoint.Workers workers) {
         this.point = point;
-        this.verifies = verifies;
+        this.readBytes = readBytes;
         this.workers = workers;
         long packBytes = point.cuts().stream()
                 .mapToLong(cut -> cut.manifest().base().bytes())
                 .sum();
-        boolean reads = verifies || packBytes <= ALWAYS_READ_BYTES;
+        boolean reads = packBytes <= readBytes;
         unreadBytes = reads ? 0 : packBytes;
         workers.forEach(
                 List.copyOf(point.cuts()),
@@ -113,7 +110,7 @@ final class Holdings {
             return millis != point.millis()
                     && Intact.read(() -> new Holdings(
                                     RestorePoint.find(point.folder(), OptionalLong.of(millis), workers),
-                                    verifies,
+                                    readBytes,
                                     workers))
                             .filter(other ->
                                     other.hasRegistry() && other.losses().isEmpty())

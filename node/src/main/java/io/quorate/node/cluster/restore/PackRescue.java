@@ -60,7 +60,7 @@ final class PackRescue {
         ArchivedLog log = all.inHistoryOf(at.step().generation());
         index = at.firstIndex();
         pages.clear();
-        Salvage.walk(new ReadAhead(all.shelf()), pack, new Salvage.Visitor() {
+        Salvage.walk(all.shelf(), pack, same -> all.shelf().openDamaged(at, pack.bytes()), new Salvage.Visitor() {
             @Override
             public boolean onBatch(StoredBatch batch) {
                 return visitor.onBatch(batch);

@@ -30,10 +30,13 @@ public record RestoreRequest(
      *
      * @param acceptsLoss whether it goes on without the records that no object has
      * @param isPastReceipt whether it also takes the records that were archived after the last receipt
-     * @param verifies whether it reads all older records, however many they are
+     * @param readBytes it reads the older records, to find damage, unless they are larger than this
      */
-    public record Reach(boolean acceptsLoss, boolean isPastReceipt, boolean verifies) {
-        public static final Reach EXACT = new Reach(false, false, false);
+    public record Reach(boolean acceptsLoss, boolean isPastReceipt, long readBytes) {
+        /** Bounds the time of a restore. */
+        public static final long USUAL_READ_BYTES = 1L << 30;
+
+        public static final Reach EXACT = new Reach(false, false, USUAL_READ_BYTES);
     }
 
     public RestoreRequest(

@@ -40,6 +40,11 @@ public final class ArchivedLog {
             return name.equals(at.name(Manifest.SUFFIX));
         }
 
+        /** Whether it is a leader's note that the pack at its location is damaged. */
+        public boolean isNoteOnPack() {
+            return name.equals(at.name(Pack.SUFFIX) + FolderCheck.NOTE_SUFFIX);
+        }
+
         /** Whether it is a pack that was made from the log. */
         public boolean hasEntries() {
             return at.lastIndex() > 0 && name.equals(at.name(Pack.SUFFIX));

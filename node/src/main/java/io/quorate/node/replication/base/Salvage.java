@@ -12,8 +12,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -213,7 +213,10 @@ public final class Salvage {
 
     /** @param open gives the bytes of the pack in place of the shelf */
     public static void walk(Shelf shelf, Pack pack, Function<Pack, Shelf.Download> open, Visitor visitor) {
-        walk(() -> new PackReader(pack, new BlockReader(pack.name(), shelf.pathOf(pack.name()), open.apply(pack))), pack, visitor);
+        walk(
+                () -> new PackReader(pack, new BlockReader(pack.name(), shelf.pathOf(pack.name()), open.apply(pack))),
+                pack,
+                visitor);
     }
 
     private static void walk(Supplier<PackReader> open, Pack pack, Visitor visitor) {
