@@ -205,6 +205,14 @@ class RestoreLossesTest {
         bucket.objects.put(key, damaged);
     }
 
+    /** A restore to a time before its manifest would read the pack as a part of the log, which ends at a loss. */
+    private void awaitFullPack() {
+        long groupId =
+                VirtualCluster.marks(source.cluster.leader(LEDGER), LEDGER).groupId();
+        source.cluster.poll("a manifest", () -> !source.log(groupId).manifests().isEmpty());
+        source.awaitReceipt();
+    }
+
     private String firstPackOf(TopicPartition partition) {
         ArchivedLog log = source.log(VirtualCluster.marks(source.cluster.leader(partition), partition)
                 .groupId());
@@ -312,7 +320,7 @@ class RestoreLossesTest {
         append(LEDGER, 3);
         source.awaitReceipt();
         append(LEDGER, 7);
-        source.awaitReceipt();
+        awaitFullPack();
         bucket.objects.remove(firstPackOf(LEDGER));
 
         assertTrue(refusal(Optional.empty()).getMessage().contains("ledger/0 lacks the offsets 3 to "));
@@ -334,7 +342,7 @@ class RestoreLossesTest {
     void large() {
         found(1);
         append(LEDGER, 10);
-        source.awaitReceipt();
+        awaitFullPack();
         String key = firstPackOf(LEDGER);
         flip(key, 100_000);
         RestoreRequest.Reach hasty = new RestoreRequest.Reach(true, false, 1_000);
