@@ -7,14 +7,16 @@ final class MeteredRead implements Tenant.ReadMeter {
     private static final int CHUNKS_PER_SECOND = 10;
 
     private final TokenBucket bucket;
+    private final String connection;
     private final Runnable resume;
     private final Runnable onTurn = this::onTurn;
     private long prepaidBytes;
     private boolean paused;
     private boolean hasTurn;
 
-    MeteredRead(TokenBucket bucket, Runnable resume) {
+    MeteredRead(TokenBucket bucket, String connection, Runnable resume) {
         this.bucket = bucket;
+        this.connection = connection;
         this.resume = resume;
     }
 
@@ -25,7 +27,7 @@ final class MeteredRead implements Tenant.ReadMeter {
         }
         if (!hasTurn && bucket.pausesStreams()) {
             paused = true;
-            bucket.pause(onTurn);
+            bucket.pause(connection, onTurn);
             return false;
         }
         prepaidBytes = bytes;
@@ -59,6 +61,6 @@ final class MeteredRead implements Tenant.ReadMeter {
 
     @Override
     public void close() {
-        bucket.forget(onTurn);
+        bucket.forget(connection, onTurn);
     }
 }

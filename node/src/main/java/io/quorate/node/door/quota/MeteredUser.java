@@ -95,8 +95,8 @@ final class MeteredUser implements Tenant {
     }
 
     @Override
-    public ReadMeter meterRead(Runnable resume) {
-        return new MeteredRead(reads, resume);
+    public ReadMeter meterRead(String connection, Runnable resume) {
+        return new MeteredRead(reads, connection, resume);
     }
 
     @Override

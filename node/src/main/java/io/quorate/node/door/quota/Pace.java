@@ -32,14 +32,14 @@ public final class Pace {
         if (carriesBatches && tenant instanceof MeteredUser user) {
             pausedBy = user.pausingSessions();
         }
-        pausedBy.ifPresentOrElse(bucket -> bucket.pause(awaitWindow), awaitWindow);
+        pausedBy.ifPresentOrElse(bucket -> bucket.pause(this, awaitWindow), awaitWindow);
     }
 
     /** Like {@link #next} for a message that writes no records, such as a heartbeat. The quota of writes spares it. */
     public void nextWithoutBatch(Runnable takeMessage) {
         this.takeMessage = takeMessage;
         pausedBy = tenant instanceof MeteredUser user ? user.pausingRequests() : Optional.empty();
-        pausedBy.ifPresentOrElse(bucket -> bucket.pause(awaitSlice), awaitSlice);
+        pausedBy.ifPresentOrElse(bucket -> bucket.pause(this, awaitSlice), awaitSlice);
     }
 
     /** For a protocol that keeps the messages of a waiting client in memory. Without room, the window lets them pass. */
@@ -65,8 +65,8 @@ public final class Pace {
     /** Gives up the client's place in the queues. */
     public void close() {
         pausedBy.ifPresent(bucket -> {
-            bucket.forget(awaitWindow);
-            bucket.forget(awaitSlice);
+            bucket.forget(this, awaitWindow);
+            bucket.forget(this, awaitSlice);
         });
         share.close();
         slices.forget(tenant, onTurn);

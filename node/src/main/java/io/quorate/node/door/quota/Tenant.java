@@ -26,8 +26,11 @@ public interface Tenant {
         return 0;
     }
 
-    /** @param resume runs when the read may go on after a pause */
-    default ReadMeter meterRead(Runnable resume) {
+    /**
+     * @param connection the reads of one connection share their turns
+     * @param resume runs when the read may go on after a pause
+     */
+    default ReadMeter meterRead(String connection, Runnable resume) {
         return new ReadMeter() {};
     }
 

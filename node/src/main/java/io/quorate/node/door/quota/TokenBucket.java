@@ -2,10 +2,13 @@
 package io.quorate.node.door.quota;
 
 import io.quorate.node.seam.EventLoop;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps one rate. The bucket refills steadily and holds the tokens of one second. A caller may take more than there is, so
@@ -13,6 +16,9 @@ import java.util.function.LongSupplier;
  *
  * <p>Streams pause as soon as the bucket is half empty. They would otherwise take each token as it arrives, and the user's single
  * requests would always be refused.
+ *
+ * <p>The owners of paused streams take turns, and each gives its turn to its oldest stream. So a connection that reads
+ * thirty partitions gets no more turns than one that reads a single partition.
  */
 final class TokenBucket {
     /** A sleeping stream notices a changed rate after this time at the latest. */
@@ -21,9 +27,10 @@ final class TokenBucket {
     private final EventLoop loop;
     private final LongSupplier perSecond;
 
-    /** The paused streams, in order of arrival. */
-    private final Set<Runnable> paused = new LinkedHashSet<>();
+    /** The paused streams by owner, both in the order of their turns. No set is empty. */
+    private final Map<Object, Set<Runnable>> paused = new LinkedHashMap<>();
 
+    private @Nullable Object lastOwner;
     private double tokens = Double.POSITIVE_INFINITY;
     private long refilledNanos;
     private boolean wakeScheduled;
@@ -56,13 +63,16 @@ final class TokenBucket {
     }
 
     /** Runs {@code resume} once, when it is the stream's turn. */
-    void pause(Runnable resume) {
-        paused.add(resume);
+    void pause(Object owner, Runnable resume) {
+        paused.computeIfAbsent(owner, first -> new LinkedHashSet<>()).add(resume);
         scheduleWake();
     }
 
-    void forget(Runnable resume) {
-        paused.remove(resume);
+    void forget(Object owner, Runnable resume) {
+        Set<Runnable> streams = paused.get(owner);
+        if (streams != null && streams.remove(resume) && streams.isEmpty()) {
+            paused.remove(owner);
+        }
     }
 
     /** The time until a stream may go on; 0 if it may now. */
@@ -96,8 +106,16 @@ final class TokenBucket {
     /** Resumes one stream in a turn, so that its tokens are taken before the next one is considered. */
     private void wake() {
         if (!paused.isEmpty() && pauseMillis() == 0) {
-            Runnable next = paused.iterator().next();
-            paused.remove(next);
+            // The last owner goes behind those that have come while its debt was being paid.
+            Set<Runnable> served = paused.remove(lastOwner);
+            if (served != null) {
+                paused.put(lastOwner, served);
+            }
+            Map.Entry<Object, Set<Runnable>> first =
+                    paused.entrySet().iterator().next();
+            Runnable next = first.getValue().iterator().next();
+            lastOwner = first.getKey();
+            forget(lastOwner, next);
             next.run();
         }
         wakeScheduled = false;

@@ -108,7 +108,7 @@ public final class PartitionRead {
     PartitionRead(
             Streams streams, Caller caller, TopicPartition partition, UnreadBudget.Account unread, Outlet outlet) {
         this.streams = streams;
-        this.meter = caller.tenant().meterRead(this::resume);
+        this.meter = caller.tenant().meterRead(caller.origin().connection(), this::resume);
         this.permit = new Permit(caller, this::refuse, () -> false);
         this.partition = partition;
         this.unread = unread;

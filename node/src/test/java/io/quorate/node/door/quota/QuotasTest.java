@@ -2,6 +2,7 @@
 package io.quorate.node.door.quota;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.quorate.node.api.Refusal;
@@ -118,7 +119,7 @@ class QuotasTest {
                     started.add(n);
                 }
             };
-            reads.add(tail().tenant.meterRead(fetch));
+            reads.add(tail().tenant.meterRead("a:1", fetch));
             fetch.run();
         });
 
@@ -126,6 +127,34 @@ class QuotasTest {
         loop.pass(Duration.ofSeconds(2));
 
         assertEquals(List.of(0, 2, 3), started);
+    }
+
+    @Test
+    @DisplayName("lets connections take turns, so a read waits for one batch of a backfill of many partitions")
+    void backfill() {
+        quotaOfAnn = new Quota(0, 1_000, 0, 0);
+        Tenant ann = tail().tenant;
+        List<Integer> replayed = new ArrayList<>();
+        List<Tenant.ReadMeter> backfill = new ArrayList<>();
+        IntStream.range(0, 30).forEach(partition -> {
+            Runnable fetch = () -> {
+                if (backfill.get(partition).mayFetch(1_000)) {
+                    replayed.add(partition);
+                }
+            };
+            backfill.add(ann.meterRead("a:1", fetch));
+            fetch.run();
+        });
+        Tenant.ReadMeter live = ann.meterRead("a:2", () -> {});
+        loop.pass(Duration.ofSeconds(1));
+
+        for (int second = 1; second < 29; second++) {
+            assertFalse(live.mayFetch(1));
+            loop.pass(Duration.ofSeconds(1));
+            assertFalse(live.isPaused(), "after second " + second);
+        }
+
+        assertEquals(IntStream.range(0, 30).boxed().toList(), replayed);
     }
 
     @Test
