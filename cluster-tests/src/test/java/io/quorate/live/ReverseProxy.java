@@ -7,6 +7,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** A real nginx or haproxy. */
@@ -33,8 +34,14 @@ record ReverseProxy(String name, Process process, int port) implements AutoClose
 
     /** Starts the proxy of a file in {@code deploy/proxy}. Only the addresses differ: all lead to the target. */
     static ReverseProxy shipped(Path directory, String file, String target) throws IOException {
+        return shipped(directory, file, target, UnaryOperator.identity());
+    }
+
+    /** @param edit follows an advice in the file's comments */
+    static ReverseProxy shipped(Path directory, String file, String target, UnaryOperator<String> edit)
+            throws IOException {
         int port = LiveCluster.freePorts(1).get(0);
-        String config = Files.readString(SHIPPED.resolve(file))
+        String config = edit.apply(Files.readString(SHIPPED.resolve(file)))
                 .replaceAll("10\\.0\\.0\\.\\d:7600", target)
                 .replaceAll("(listen|bind) :?80\\b", "$1 127.0.0.1:" + port);
         return file.startsWith("nginx") ? startNginx(directory, port, config) : startHaproxy(directory, port, config);
