@@ -15,7 +15,7 @@ from confluent_kafka.admin import (
     NewTopic,
     OffsetSpec,
 )
-from driver import OPTIONS, end_of_input, main, records, say
+from driver import OPTIONS, end_of_input, main, records, say, say_once
 
 
 def fail(error):
@@ -78,6 +78,23 @@ def consume():
                 raise KafkaException(record.error())
             show(None, record)
     consumer.close()
+
+
+def follow():
+    consumers = {}
+    for isolation in "read_committed", "read_uncommitted":
+        config = {"group.id": OPTIONS["group"] + isolation, "auto.offset.reset": "earliest", "isolation.level": isolation}
+        consumers[isolation] = Consumer(connection() | config | {"group.protocol": OPTIONS.get("protocol", "classic")})
+        consumers[isolation].subscribe(OPTIONS["topics"].split(","))
+    ended = end_of_input()
+    while not ended.is_set():
+        for isolation, consumer in consumers.items():
+            while (record := consumer.poll(0.1)) is not None:
+                if record.error():
+                    raise KafkaException(record.error())
+                say(isolation, record.topic(), record.partition(), "has", record.offset())
+            for place in consumer.position(consumer.assignment()):
+                say_once(isolation, place.topic, place.partition, "at", place.offset)
 
 
 class Transactor:
@@ -146,4 +163,4 @@ class Administrator:
         result(self.admin.delete_topics([topic]))
 
 
-main(produce, consume, Administrator, Transactor)
+main(produce, consume, follow, Administrator, Transactor)

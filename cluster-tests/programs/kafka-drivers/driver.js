@@ -38,7 +38,18 @@ export function acknowledged(records, partition, baseOffset) {
 }
 
 /** `transactor` gives a function that begins a transaction with `send(records)`, `commit()` and `abort()`. */
-export async function main(produce, consume, administrator, transactor) {
+export async function main(produce, consume, follower, administrator, transactor) {
+  async function follow() {
+    const positions = new Set();
+    const start = (isolation) =>
+      follower(isolation, options.topics.split(','), (topic, partition, verb, offset) => {
+        const line = [isolation, topic, partition, verb, offset].join(' ');
+        if (!positions.has(line)) say(line);
+        if (verb === 'at') positions.add(line);
+      });
+    await Promise.all([start('read_committed'), start('read_uncommitted'), endOfInput()]);
+  }
+
   async function transact() {
     const begin = await transactor();
     let open;
@@ -64,7 +75,7 @@ export async function main(produce, consume, administrator, transactor) {
   }
 
   try {
-    await { produce, consume, transact, administer }[process.argv[2]]();
+    await { produce, consume, follow, transact, administer }[process.argv[2]]();
     process.stdout.write('', () => process.exit(0));
   } catch (error) {
     console.error(inspect(error, { depth: 8 }));

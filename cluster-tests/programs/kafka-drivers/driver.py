@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The part that the Python drivers share. The package io.quorate.kafka.clients describes their verbs."""
+import functools
 import sys
 import threading
 
@@ -28,7 +29,12 @@ def end_of_input():
     return ended
 
 
-def main(produce, consume, administrator, transactor=None):
+@functools.cache
+def say_once(*words):
+    say(*words)
+
+
+def main(produce, consume, follow, administrator, transactor=None):
     def transact():
         producer = transactor()
         for line in sys.stdin:
@@ -46,4 +52,4 @@ def main(produce, consume, administrator, transactor=None):
             answer = getattr(admin, command)(*arguments)
             say("done" if answer is None else answer)
 
-    {"produce": produce, "consume": consume, "transact": transact, "administer": administer}[sys.argv[1]]()
+    {"produce": produce, "consume": consume, "follow": follow, "transact": transact, "administer": administer}[sys.argv[1]]()

@@ -49,6 +49,14 @@ async function consume() {
   await consumer.disconnect();
 }
 
+async function follower(isolation, topics, report) {
+  const consumer = kafka.consumer({ groupId: options.group + isolation, readUncommitted: isolation === 'read_uncommitted', maxWaitTimeInMs: 500 });
+  consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload }) => report(payload.topic, payload.partition, 'at', Number(payload.lastOffset) + 1));
+  await consumer.connect();
+  await consumer.subscribe({ topics, fromBeginning: true });
+  await consumer.run({ autoCommit: false, eachMessage: async ({ topic, partition, message }) => report(topic, partition, 'has', message.offset) });
+}
+
 async function transactor() {
   const producer = kafka.producer({ idempotent: true, transactionalId: options.transaction, createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();
@@ -81,4 +89,4 @@ async function administrator() {
   };
 }
 
-await main(produce, consume, administrator, transactor);
+await main(produce, consume, follower, administrator, transactor);

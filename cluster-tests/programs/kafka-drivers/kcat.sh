@@ -25,6 +25,19 @@ case $verb in
     kill $!
     wait $!
     ;;
+  follow)
+    IFS=, read -ra topics <<<"${option[topics]}"
+    readers=()
+    for isolation in read_committed read_uncommitted; do
+      # Without -u, it would hold its lines back. With it, it writes them in pieces, which sed joins.
+      "${kcat[@]}" -G "${option[group]}$isolation" -u -f '%t %p has %o\n' -X auto.offset.reset=earliest -X "isolation.level=$isolation" \
+        "${topics[@]}" 2> >(stdbuf -oL sed -nE "s/^% Reached end of topic (.*) \[(.*)] at offset /$isolation \1 \2 at /p") \
+        > >(stdbuf -oL sed "s/^/$isolation /") &
+      readers+=($!)
+    done
+    cat >/dev/null
+    kill "${readers[@]}"
+    ;;
   transact)
     # A run of kcat is one transaction. It commits when its input ends, unless it has got a signal.
     while read -r command keys; do

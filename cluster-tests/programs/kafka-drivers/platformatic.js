@@ -5,6 +5,7 @@ import {
   Admin,
   ConfigResourceTypes,
   Consumer,
+  FetchIsolationLevels,
   IncrementalAlterConfigOperationTypes,
   ListOffsetTimestamps,
   Producer,
@@ -53,6 +54,14 @@ async function consume() {
   await consumer.close(true);
 }
 
+async function follower(isolation, topics, report) {
+  const isolationLevel = FetchIsolationLevels[isolation.toUpperCase()];
+  const consumer = new Consumer({ ...connection, groupId: options.group + isolation, isolationLevel, maxWaitTime: 500 });
+  const stream = await consumer.consume({ topics, mode: 'earliest', autocommit: false });
+  stream.on('data', ({ topic, partition, offset }) => report(topic, partition, 'has', offset));
+  stream.on('fetch', () => stream.offsetsToFetch.forEach((offset, key) => report(...key.split(':'), 'at', offset)));
+}
+
 function transactor() {
   // Its timeout for requests, 5 s by default, is that of transactions too.
   const producer = new Producer({ ...connection, serializers: stringSerializers, idempotent: true, transactionalId: options.transaction, timeout: 60000 });
@@ -94,4 +103,4 @@ function administrator() {
   };
 }
 
-await main(produce, consume, administrator, transactor);
+await main(produce, consume, follower, administrator, transactor);

@@ -3,7 +3,7 @@
 import logging
 from types import SimpleNamespace
 
-from driver import OPTIONS, end_of_input, main, records, say
+from driver import OPTIONS, end_of_input, main, records, say, say_once
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType, NewPartitions, NewTopic
 
@@ -51,6 +51,19 @@ def consume():
     consumer.close()
 
 
+def follow():
+    consumer = KafkaConsumer(*OPTIONS["topics"].split(","), **connection(), auto_offset_reset="earliest")
+    ended = end_of_input()
+    while not ended.is_set():
+        for place, batch in consumer.poll(200).items():
+            for record in batch:
+                # It knows no transactions, and delivers each commit marker as a record, also those of Kafka.
+                if record.key != b"\0\0\0\1":
+                    say("read_uncommitted", *place, "has", record.offset)
+        for place in consumer.assignment():
+            say_once("read_uncommitted", *place, "at", consumer.position(place))
+
+
 class Administrator:
     def __init__(self):
         self.admin = KafkaAdminClient(**connection())
@@ -86,4 +99,4 @@ class Administrator:
 
 
 logging.basicConfig(level=logging.WARNING)
-main(produce, consume, Administrator)
+main(produce, consume, follow, Administrator)

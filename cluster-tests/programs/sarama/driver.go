@@ -74,6 +74,25 @@ func consume(brokers []string, config *sarama.Config) {
 	check(group.Close())
 }
 
+func follow(brokers []string, common *sarama.Config) {
+	levels := map[string]sarama.IsolationLevel{"read_committed": sarama.ReadCommitted, "read_uncommitted": sarama.ReadUncommitted}
+	for isolation, level := range levels {
+		config := *common
+		config.Consumer.IsolationLevel = level
+		consumer := must(sarama.NewConsumer(brokers, &config))
+		for _, topic := range strings.Split(options["topics"], ",") {
+			for _, partition := range must(consumer.Partitions(topic)) {
+				go func(isolation, topic string, partition int32) {
+					for record := range must(consumer.ConsumePartition(topic, partition, sarama.OffsetOldest)).Messages() {
+						fmt.Println(isolation, topic, partition, "has", record.Offset)
+					}
+				}(isolation, topic, partition)
+			}
+		}
+	}
+	must(io.Copy(io.Discard, os.Stdin))
+}
+
 func administer(brokers []string, config *sarama.Config) {
 	config.Admin.Timeout = 30 * time.Second
 	admin := must(sarama.NewClusterAdmin(brokers, config))
@@ -108,6 +127,6 @@ func main() {
 	sarama.Logger = log.Default()
 	config := sarama.NewConfig()
 	config.Version = must(sarama.ParseKafkaVersion(options["release"]))
-	verbs := map[string]func([]string, *sarama.Config){"produce": produce, "consume": consume, "administer": administer}
+	verbs := map[string]func([]string, *sarama.Config){"produce": produce, "consume": consume, "follow": follow, "administer": administer}
 	verbs[os.Args[1]](strings.Split(options["bootstrap"], ","), config)
 }

@@ -831,7 +831,9 @@ class HolesTest {
                     visible(85, END, END),
                     RawFetch.offsets(
                             only(call(kafka, fetch("fetched", at(0, 85)).setMaxWaitMs(forEverMillis)))));
-            assertEquals(List.of(), RawFetch.offsets(only(call(kafka, fetch("fetched", at(0, 89))))));
+            var hole = only(call(kafka, fetch("fetched", at(0, 89)).setMaxWaitMs(forEverMillis)));
+            assertEquals(List.of(END - 1L), RawFetch.offsets(hole));
+            assertTrue(RawFetch.batches(hole).get(0).isControlBatch());
 
             append("fetched", END);
 

@@ -10,9 +10,12 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -54,6 +57,7 @@ public final class JavaDriver implements Callable<Void> {
         switch (verb) {
             case "produce" -> produce();
             case "consume" -> consume();
+            case "follow" -> follow();
             case "transact" -> transact();
             default -> administer();
         }
@@ -122,6 +126,40 @@ public final class JavaDriver implements Callable<Void> {
                 for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(100))) {
                     out.println(record.partition() + " " + record.offset() + " " + record.key() + " " + record.value());
                 }
+            }
+        }
+    }
+
+    private void follow() {
+        CompletableFuture<?> ended = CompletableFuture.supplyAsync(in.lines()::count, task -> new Thread(task).start());
+        Set<String> positions = new HashSet<>();
+        try (var committed = follower("read_committed");
+                var uncommitted = follower("read_uncommitted")) {
+            while (!ended.isDone()) {
+                report("read_committed", committed, positions);
+                report("read_uncommitted", uncommitted, positions);
+            }
+        }
+    }
+
+    private KafkaConsumer<String, String> follower(String isolation) {
+        Properties config = options.consumer();
+        config.put("group.id", options.get("group") + isolation);
+        config.put("isolation.level", isolation);
+        config.remove("heartbeat.interval.ms");
+        var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+        consumer.subscribe(List.of(options.get("topics").split(",", -1)));
+        return consumer;
+    }
+
+    private void report(String isolation, KafkaConsumer<String, String> consumer, Set<String> positions) {
+        for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {
+            out.println(isolation + " " + record.topic() + " " + record.partition() + " has " + record.offset());
+        }
+        for (TopicPartition place : consumer.assignment()) {
+            String line = isolation + " " + place.topic() + " " + place.partition() + " at " + consumer.position(place);
+            if (positions.add(line)) {
+                out.println(line);
             }
         }
     }

@@ -11,6 +11,8 @@
  * <tr><td>produce<td>topic, compression<td>KEY VALUE
  *     <td>PARTITION OFFSET KEY VALUE of an acknowledged record, if the client tells
  * <tr><td>consume<td>topic, group, protocol, isolation<td><td>PARTITION OFFSET KEY VALUE
+ * <tr><td>follow<td>topics (with commas), group, protocol<td><td>"ISOLATION TOPIC PARTITION has OFFSET" for a record, and
+ *     "... at OFFSET" for a position, if the client tells. It reads with each isolation that the client has
  * <tr><td>transact<td>topic, transaction<td>"send KEY...", which begins a transaction if none is open, "commit" or "abort"
  *     <td>"done", or "failed" and the client's error
  * <tr><td>administer<td><td>a command and its arguments<td>the answer, or "done"

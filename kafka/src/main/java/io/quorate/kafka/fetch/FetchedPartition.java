@@ -292,27 +292,24 @@ final class FetchedPartition {
         return taken;
     }
 
-    /** Whether the client has got all records so far, and the read has left out aborted ones after them. */
+    /**
+     * Whether the client has got all records so far, and a hole follows: of aborted records, or up to the end of the log.
+     * A consumer moves only with batches, so it would wait before that hole, and never reach the end.
+     */
     boolean needsFiller() {
-        return read != null && read.begun && read.hasSkipped && buffer.isEmpty() && position < read.nextOffset;
+        if (read == null || !read.begun || marks == null || !buffer.isEmpty() || position >= read.nextOffset) {
+            return false;
+        }
+        return read.hasSkipped || (marks.mayHaveHoles() && read.nextOffset >= marks.endOffset(read.committed));
     }
 
-    /** A consumer moves only with batches, so it would wait before a hole at the end of the log, and never reach the end. */
     private List<StoredBatch> passFinalHole() {
-        if (!wanted || read == null || !read.begun || marks == null || position >= read.nextOffset) {
+        if (!wanted || read == null || marks == null || !needsFiller()) {
             return List.of();
         }
-        StoredBatch last;
-        if (needsFiller()) {
-            last = OutgoingBatches.fillerBefore(
-                    read.nextOffset, read.holeGeneration > 0 ? read.holeGeneration : marks.lastGeneration());
-        } else if (marks.mayHaveHoles() && read.nextOffset >= marks.endOffset(read.committed)) {
-            last = OutgoingBatches.emptyBefore(read.nextOffset, marks.lastGeneration());
-        } else {
-            return List.of();
-        }
-        position = last.nextOffset();
-        return List.of(last);
+        position = read.nextOffset;
+        long generation = read.hasSkipped && read.holeGeneration > 0 ? read.holeGeneration : marks.lastGeneration();
+        return List.of(OutgoingBatches.fillerBefore(position, generation));
     }
 
     private void count(long moreBytes) {

@@ -99,35 +99,20 @@ final class OutgoingBatches {
         head.putInt(CRC_AT, (int) crc.getValue());
     }
 
-    /** A batch without records that ends at this offset, as Kafka's cleaner leaves one at the end of a log. */
-    static StoredBatch emptyBefore(long nextOffset, long generation) {
-        return endingAt(nextOffset, generation, withHeader(0));
-    }
-
     /**
-     * A commit marker that ends at this offset, in the place of aborted batches. Every client moves past one, which KafkaJS
-     * does not do for an empty batch. Its producer id is 0, which no producer has.
+     * A commit marker that ends at this offset, in the place of aborted or compacted batches. Every client moves past one,
+     * while several stop or fail at an empty batch. Its producer id is 0, which no producer has.
      */
     static StoredBatch fillerBefore(long nextOffset, long generation) {
-        return endingAt(
-                nextOffset,
-                generation,
-                withHeader(COMMIT_MARKER.length)
-                        .putShort(ATTRIBUTES_AT, TRANSACTIONAL_CONTROL)
-                        .putLong(PRODUCER_ID_AT, 0)
-                        .putShort(PRODUCER_ID_AT + Long.BYTES, (short) 0)
-                        .putInt(DefaultRecordBatch.RECORDS_COUNT_OFFSET, 1)
-                        .put(DefaultRecordBatch.RECORD_BATCH_OVERHEAD, COMMIT_MARKER));
-    }
-
-    private static ByteBuffer withHeader(int recordBytes) {
-        ByteBuffer batch = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD + recordBytes);
-        batch.putInt(LENGTH_AT, batch.capacity() - EPOCH_AT).put(LEADING_BYTES, MAGIC);
+        ByteBuffer batch = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD + COMMIT_MARKER.length);
         Arrays.fill(batch.array(), BASE_TIMESTAMP_AT, DefaultRecordBatch.RECORDS_COUNT_OFFSET, NONE);
-        return batch;
-    }
-
-    private static StoredBatch endingAt(long nextOffset, long generation, ByteBuffer batch) {
+        batch.putInt(LENGTH_AT, batch.capacity() - EPOCH_AT)
+                .put(LEADING_BYTES, MAGIC)
+                .putShort(ATTRIBUTES_AT, TRANSACTIONAL_CONTROL)
+                .putLong(PRODUCER_ID_AT, 0)
+                .putShort(PRODUCER_ID_AT + Long.BYTES, (short) 0)
+                .putInt(DefaultRecordBatch.RECORDS_COUNT_OFFSET, 1)
+                .put(DefaultRecordBatch.RECORD_BATCH_OVERHEAD, COMMIT_MARKER);
         putChecksum(batch, ByteBuffer.allocate(0));
         return new StoredBatch(nextOffset - 1, nextOffset, 0, generation, 0, Payload.wrap(batch.array()));
     }
