@@ -166,7 +166,7 @@ class ConsumerProtocolTest {
                 .setInstanceId("pod")
                 .setRackId("r1")
                 .setRebalanceTimeoutMs(60_000)
-                .setSubscribedTopicNames(List.of("orders"))
+                .setSubscribedTopicNames(List.of("orders", " impossible"))
                 .setServerAssignor("range");
         Coordinator at = new Coordinator(any, group, version);
         ConsumerGroupHeartbeatResponseData joined = at.send(join);
@@ -186,6 +186,7 @@ class ConsumerProtocolTest {
         }
         assertEquals(-2, at.send(beat.setMemberEpoch(-2)).memberEpoch());
         ConsumerGroupDescribeResponseData.DescribedGroup described = at.describe();
+        assertEquals(List.of("orders"), described.members().get(0).subscribedTopicNames());
         assertEquals("range", described.assignorName());
         assertEquals("r1", described.members().get(0).rackId());
         assertEquals(-2, described.members().get(0).memberEpoch());

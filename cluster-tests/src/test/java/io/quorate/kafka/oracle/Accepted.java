@@ -10,10 +10,6 @@ import java.util.function.Predicate;
  * @param ends whether Kafka and Quorate have different states afterwards, so that the sequence cannot go on
  */
 record Accepted(String row, Predicate<Difference> covers, boolean ends) {
-    static final String TWICE = "a request that names something twice";
-    static final String MALFORMED = "a request that no client builds";
-    static final String UNUSED = "fields that no client uses";
-
     /** Only the answers differ. */
     static Accepted answer(String row, Predicate<Difference> covers) {
         return new Accepted(row, covers, false);

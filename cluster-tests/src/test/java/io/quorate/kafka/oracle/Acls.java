@@ -195,10 +195,10 @@ final class Acls implements Story {
                                 && d.is("NONE", "POLICY_VIOLATION")
                                 && d.message().contains("administrator")),
                 Accepted.effect(
-                        Accepted.MALFORMED,
+                        "a malformed ACL, or a fetch with a negative size",
                         d -> d.isErrorOf("CreateAcls") && d.is("UNKNOWN_SERVER_ERROR", "INVALID_REQUEST")),
                 Accepted.answer(
-                        Accepted.TWICE,
+                        "an ACL that two filters of DeleteAcls match",
                         d -> d.at("DeleteAcls filterResults.matchingAcls")
                                 && !d.keys().get(0).equals("0")
                                 && d.quorate().equals(Difference.ABSENT)));

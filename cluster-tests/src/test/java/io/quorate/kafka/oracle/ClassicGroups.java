@@ -282,13 +282,13 @@ final class ClassicGroups implements Story {
     public List<Accepted> accepted() {
         return List.of(
                 Accepted.answer(
-                        Accepted.MALFORMED,
+                        "a wrong SyncGroup without a protocol type",
                         d -> d.request() instanceof SyncGroupRequestData sync
                                 && sync.protocolType() == null
                                 && d.kafka().equals("INCONSISTENT_GROUP_PROTOCOL")
                                 && !d.quorate().equals("NONE")),
                 Accepted.effect(
-                        Records.ERRORS,
+                        "a JoinGroup without a known member id, and with a wrong protocol or session",
                         d -> d.is(INCONSISTENT_GROUP_PROTOCOL, MEMBER_ID_REQUIRED)
                                 || d.is(INVALID_SESSION_TIMEOUT, MEMBER_ID_REQUIRED)),
                 Accepted.answer(
@@ -299,18 +299,18 @@ final class ClassicGroups implements Story {
                                         "DescribeGroups groups.members.memberAssignment")
                                 && d.kafka().isEmpty()),
                 Accepted.answer(
-                        Records.ERRORS,
+                        "a JoinGroup without a known member id, and with a wrong protocol or session",
                         d -> d.isErrorOf("JoinGroup")
                                 && (d.is(INCONSISTENT_GROUP_PROTOCOL, UNKNOWN_MEMBER_ID)
                                         || d.is(INVALID_SESSION_TIMEOUT, UNKNOWN_MEMBER_ID))),
                 Accepted.answer(
-                        Records.ERRORS,
+                        "a known instance id without a member id or generation",
                         d -> d.isErrorOf("SyncGroup", "Heartbeat", "OffsetCommit")
                                 && d.is(FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID)
                                 && d.request().toString().matches(".*(memberId=''|MemberEpoch=-1).*")),
                 // Only members of KIP-848 name themselves in this request.
                 Accepted.answer(
-                        Accepted.MALFORMED,
+                        "OffsetFetch that names an unknown member of a classic group",
                         d -> d.isErrorOf("OffsetFetch")
                                 && d.kafka().equals("NONE")
                                 && d.request().toString().contains("memberId='nobody'")));

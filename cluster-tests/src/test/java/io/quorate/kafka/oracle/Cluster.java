@@ -196,29 +196,29 @@ final class Cluster implements Story {
                                 && (d.at("ApiVersions supportedFeatures.minVersion")
                                         || (d.at("ApiVersions supportedFeatures") && d.version() == 3))),
                 Accepted.answer(
-                        Accepted.MALFORMED,
+                        "ApiVersions with an odd name of the client's software",
                         d -> d.request() instanceof ApiVersionsRequestData asked
                                 && !asked.clientSoftwareName().matches("[-a-z]+")
                                 && d.is("INVALID_REQUEST", "NONE")),
                 Accepted.answer(
-                        Accepted.MALFORMED,
+                        "DescribeQuorum for another partition than that of the metadata",
                         d -> d.request() instanceof DescribeQuorumRequestData asked
                                 && !asked.equals(QUORUM)
                                 && d.is("NONE", "UNKNOWN_TOPIC_OR_PARTITION")),
                 Accepted.answer(
                         "the size of a disk", d -> d.at("DescribeLogDirs results.totalBytes") && d.is("some", -1)),
                 Accepted.answer(
-                        Accepted.TWICE,
+                        "a repetition in DescribeConfigs, DescribeLogDirs, ElectLeaders or ListOffsets",
                         d -> d.api().matches("DescribeLogDirs|ElectLeaders")
                                 && !d.isError()
                                 && (d.requestRepeats() || d.isSecondRow())),
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "a topic without results in ElectLeaders",
                         d -> d.at("ElectLeaders replicaElectionResults")
                                 && d.kafka().endsWith("partitionResult={}}")
                                 && d.quorate().equals(Difference.ABSENT)),
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "`AllowReplicationFactorChange` in an answer",
                         d -> d.at("AlterPartitionReassignments allowReplicationFactorChange") && d.is(true, false)));
     }
 

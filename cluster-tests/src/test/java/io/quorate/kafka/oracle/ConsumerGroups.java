@@ -51,6 +51,7 @@ final class ConsumerGroups implements Story {
             first.settleWith(4);
             disturb(first::member);
             var second = new Client("b", null, false);
+            second.subscribe(Names.ORDERS_AND_ODD);
             second.beat();
             first.settleWith(2);
             second.settleWith(2);
@@ -150,6 +151,10 @@ final class ConsumerGroups implements Story {
                 return new Member(id, instance, next.of(side).memberEpoch());
             }
 
+            void subscribe(List<String> topics) {
+                client.onEachSide((side, connection) -> next.of(side).setSubscribedTopicNames(topics));
+            }
+
             void beat() {
                 client.onEachSide(this::beat);
             }
@@ -224,10 +229,19 @@ final class ConsumerGroups implements Story {
                                 && d.field().endsWith("topicPartitions.partitions")
                                 && d.kafka().length() == d.quorate().length()),
                 Accepted.effect(
-                        Accepted.MALFORMED,
+                        "OffsetCommit below version 9 from a member of KIP-848",
                         d -> d.isErrorOf("OffsetCommit")
                                 && d.version() < 9
                                 && d.kafka().equals("UNSUPPORTED_VERSION")),
+                Accepted.answer(
+                        "a subscription to a name that no topic can have",
+                        d -> d.at("ConsumerGroupDescribe groups.members.subscribedTopicNames")
+                                && d.is(
+                                        Names.ORDERS_AND_ODD.stream().sorted().toList(),
+                                        Names.ORDERS_AND_ODD.stream()
+                                                .filter(Names::isPossible)
+                                                .sorted()
+                                                .toList())),
                 Accepted.answer("sessions of KIP-848", d -> d.at("ConsumerGroupHeartbeat heartbeatIntervalMs")),
                 Accepted.answer(
                         "an assignment of KIP-848",
@@ -244,15 +258,19 @@ final class ConsumerGroups implements Story {
                                 && beat.memberEpoch() == -1
                                 && (d.is(GROUP_ID_NOT_FOUND, NONE) || d.is(UNKNOWN_MEMBER_ID, NONE))),
                 Accepted.answer(
-                        Records.ERRORS,
+                        "a KIP-848 heartbeat for a missing group",
                         d -> d.isErrorOf("ConsumerGroupHeartbeat") && d.is(GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID)),
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "no regular expression in ConsumerGroupDescribe; no aborted transactions in a fetch",
                         d -> d.at("ConsumerGroupDescribe groups.members.subscribedTopicRegex") && d.is("", "null")),
                 Accepted.effect(
-                        Accepted.MALFORMED,
+                        "a KIP-848 heartbeat with an empty rack or instance id, a join without a list of partitions, or a static leave without an instance id",
                         d -> d.request() instanceof ConsumerGroupHeartbeatRequestData beat
                                 && beat.memberId().equals("mistaken")
+                                && ("".equals(beat.rackId())
+                                        || "".equals(beat.instanceId())
+                                        || beat.topicPartitions() == null
+                                        || beat.memberEpoch() == -2)
                                 && d.is(INVALID_REQUEST, NONE)));
     }
 }

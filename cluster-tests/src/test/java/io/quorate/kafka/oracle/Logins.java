@@ -127,7 +127,7 @@ final class Logins implements Story {
                         "names of users",
                         d -> d.kafka().equals("NONE") && d.message().contains("a user name is")),
                 Accepted.effect(
-                        Accepted.TWICE,
+                        "a user twice in a request about passwords or quotas",
                         d -> d.api().endsWith("UserScramCredentials")
                                 && d.kafka().equals("DUPLICATE_RESOURCE")),
                 Accepted.effect(
@@ -136,16 +136,16 @@ final class Logins implements Story {
                                 && new String(asked.authBytes(), UTF_8).startsWith("n,,")
                                 && d.is("SASL_AUTHENTICATION_FAILED", "NONE")),
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "the fields beside an error or a missing group: mechanisms, start of the log, users and authorized operations",
                         d -> d.at("SaslHandshake mechanisms") && d.error().equals("ILLEGAL_SASL_STATE")),
                 // These come out of the order of a login. Both sides close the connection, but only one answers first.
                 Accepted.effect(
-                        Accepted.MALFORMED,
+                        "a request out of the order of a login",
                         d -> d.api().equals("SaslAuthenticate")
                                 && d.kafka().equals(Difference.CLOSED)
                                 && d.quorate().contains("ILLEGAL_SASL_STATE")),
                 Accepted.effect(
-                        Accepted.MALFORMED,
+                        "a request out of the order of a login",
                         d -> d.api().equals("Metadata")
                                 && d.quorate().equals(Difference.CLOSED)
                                 && d.kafka().contains("brokers={}")));

@@ -2,6 +2,8 @@
 package io.quorate.kafka.oracle;
 
 import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -36,7 +38,16 @@ final class Names {
             "x".repeat(1_000),
             "missing");
 
+    /** A subscription to "orders" and to all odd names. Only Quorate can have a topic "@audit". */
+    static final List<String> ORDERS_AND_ODD = Stream.concat(Stream.of("orders"), ODD.stream())
+            .filter(name -> !name.equals("@audit"))
+            .toList();
+
     private Names() {}
+
+    static boolean isPossible(String topic) {
+        return Topic.isValid(topic);
+    }
 
     static String topic(Trial trial) {
         return trial.oneOf(trial.oneIn(3) ? ODD : USUAL);

@@ -59,11 +59,11 @@ final class Offsets implements Story {
     public List<Accepted> accepted() {
         return List.of(
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "the fields beside an error or a missing group: mechanisms, start of the log, users and authorized operations",
                         d -> d.at("DescribeGroups groups.authorizedOperations") && d.is(3400, Integer.MIN_VALUE)),
                 // All unknown topics have one id.
                 Accepted.answer(
-                        Accepted.TWICE,
+                        "an unknown topic id twice in OffsetCommit or OffsetFetch",
                         d -> d.at(
                                         "OffsetCommit topics",
                                         "OffsetCommit topics.partitions",
@@ -87,7 +87,7 @@ final class Offsets implements Story {
                                         || (d.at("ListGroups groups")
                                                 && d.quorate().equals(ABSENT)))),
                 Accepted.answer(
-                        Records.ERRORS,
+                        "OffsetDelete for a missing group and missing topics",
                         d -> d.isErrorOf("OffsetDelete")
                                 && d.is(GROUP_ID_NOT_FOUND, NONE)
                                 && !(Groups.isAnchored(d)
@@ -124,14 +124,14 @@ final class Offsets implements Story {
                         "a committed leader epoch that the partition has not reached",
                         d -> d.field().endsWith("committedLeaderEpoch") && d.is(1_000, -1)),
                 Accepted.answer(
-                        Records.ERRORS,
+                        "a commit that is refused as a whole",
                         d -> d.isErrorOf("OffsetCommit", "TxnOffsetCommit")
                                 && (d.is(ILLEGAL_GENERATION, UNKNOWN_MEMBER_ID)
                                         || d.is(GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID)
                                         || (d.kafka().startsWith("UNKNOWN_TOPIC_")
                                                 && !d.quorate().equals("NONE")))),
                 Accepted.answer(
-                        Accepted.MALFORMED,
+                        "OffsetDelete without topics",
                         d -> d.request() instanceof OffsetDeleteRequestData asked
                                 && asked.topics().isEmpty()));
     }

@@ -115,12 +115,12 @@ final class Quotas implements Story {
                                         .matches(
                                                 "only producer_byte_rate.*|a quota belongs to a user.*|.* a whole number of 1 to .*E1\\d")),
                 Accepted.effect(
-                        Accepted.TWICE,
+                        "a user twice in a request about passwords or quotas",
                         d -> d.api().equals("AlterClientQuotas")
                                 && d.requestRepeats()
                                 && (d.isSecondRow() || d.is("INVALID_REQUEST", "NONE"))),
                 Accepted.answer(
-                        Accepted.MALFORMED,
+                        "DescribeClientQuotas with a malformed filter",
                         d -> d.request() instanceof DescribeClientQuotasRequestData asked
                                 && d.isError()
                                 && d.kafka().matches("INVALID_REQUEST|UNSUPPORTED_VERSION")

@@ -70,7 +70,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes, reads, searches and deletes records, without transactions. */
 final class Records implements Story {
-    static final String ERRORS = "a request to which several errors apply";
 
     private static final int ATTRIBUTES_AT = 21;
     private static final int COUNT_AT = 57;
@@ -361,29 +360,31 @@ final class Records implements Story {
                 Accepted.effect(
                         "zstd", d -> d.isErrorOf("Produce", "Fetch") && d.is(UNSUPPORTED_COMPRESSION_TYPE, NONE)),
                 Accepted.answer(
-                        ERRORS,
+                        "a fetch beyond the log with too new an epoch; DescribeProducers for an impossible name",
                         d -> (d.isErrorOf("Fetch") && d.is(UNKNOWN_LEADER_EPOCH, OFFSET_OUT_OF_RANGE))
                                 || (d.isErrorOf("DescribeProducers")
                                         && d.is(INVALID_TOPIC_EXCEPTION, INVALID_REQUEST))),
                 Accepted.answer(
-                        Accepted.MALFORMED,
+                        "a malformed ACL, or a fetch with a negative size",
                         d -> d.isErrorOf("Fetch")
                                 && d.kafka().equals("UNKNOWN_SERVER_ERROR")
                                 && d.request().toString().contains("axBytes=-1")),
                 Accepted.effect("`max.message.bytes`", d -> d.isErrorOf("Produce") && d.is(MESSAGE_TOO_LARGE, NONE)),
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "no regular expression in ConsumerGroupDescribe; no aborted transactions in a fetch",
                         d -> d.at("Fetch responses.partitions.abortedTransactions") && d.is("null", "{}")),
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "the fields beside an error or a missing group: mechanisms, start of the log, users and authorized operations",
                         d -> d.field().endsWith("artitionResponses.logStartOffset")
                                 && !d.error().equals("NONE")),
                 // Kafka answers a repeated batch with the batch's own time.
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "the append time of a repeated batch",
                         d -> d.at("Produce responses.partitionResponses.logAppendTimeMs")
                                 && d.quorate().equals("-1")),
-                Accepted.answer(Accepted.TWICE, d -> d.api().equals("ListOffsets") && d.isSecondRow()),
+                Accepted.answer(
+                        "a repetition in DescribeConfigs, DescribeLogDirs, ElectLeaders or ListOffsets",
+                        d -> d.api().equals("ListOffsets") && d.isSecondRow()),
                 Accepted.answer(
                         "leader epochs",
                         d -> d.at("ListOffsets topics.partitions.leaderEpoch")
@@ -392,7 +393,7 @@ final class Records implements Story {
                 Accepted.answer("`LastTimestamp` of DescribeProducers", d -> d.field()
                         .endsWith("activeProducers.lastTimestamp")),
                 Accepted.answer(
-                        ERRORS,
+                        "a Produce with several flaws",
                         d -> d.isErrorOf("Produce")
                                 && (d.is(UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION)
                                         || d.is(UNKNOWN_TOPIC_OR_PARTITION, INVALID_REQUIRED_ACKS)

@@ -170,7 +170,7 @@ final class Rights implements Story {
                         d -> d.api().equals("DeleteTopics")
                                 && d.is("UNKNOWN_TOPIC_OR_PARTITION", "TOPIC_AUTHORIZATION_FAILED")),
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "the fields beside an error or a missing group: mechanisms, start of the log, users and authorized operations",
                         d -> d.at("DescribeUserScramCredentials results")
                                 && d.kafka().contains("CLUSTER_AUTHORIZATION_FAILED")),
                 Accepted.answer(

@@ -263,14 +263,14 @@ final class TopicSettings implements Story {
                         d -> d.is("NONE", "INVALID_CONFIG")
                                 && settingOf(d).matches(".*replicas=,|cleanup.policy=other|.*ratio=NaN")),
                 Accepted.answer(
-                        Accepted.MALFORMED,
+                        "the settings of a topic with the empty name",
                         d -> d.key().equals("2 ") && d.is("INVALID_REQUEST", "INVALID_TOPIC_EXCEPTION")),
                 Accepted.effect(
                         "tiered storage",
                         d -> d.is("INVALID_CONFIG", "NONE")
                                 && settingOf(d).equalsIgnoreCase("remote.storage.enable=true")),
                 Accepted.answer(
-                        Accepted.TWICE,
+                        "a repetition in DescribeConfigs, DescribeLogDirs, ElectLeaders or ListOffsets",
                         d -> d.at("DescribeConfigs results", "DescribeConfigs results.configs") && d.requestRepeats()));
     }
 

@@ -215,17 +215,17 @@ final class Topics implements Story {
                                 && asked.allowAutoTopicCreation()
                                 && d.is("UNKNOWN_TOPIC_OR_PARTITION", "NONE")),
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "the fields beside an error or a missing group: mechanisms, start of the log, users and authorized operations",
                         d -> d.at("Metadata topics.topicAuthorizedOperations")
                                 && !d.error().equals("NONE")),
                 Accepted.answer("leader epochs", d -> d.at("Metadata topics.partitions.leaderEpoch") && d.is(0, 1)),
                 Accepted.answer(
-                        Accepted.UNUSED,
+                        "the id of a topic that was only validated",
                         d -> d.request() instanceof CreateTopicsRequestData asked
                                 && asked.validateOnly()
                                 && d.field().equals("topics.topicId")),
                 Accepted.effect(
-                        Accepted.MALFORMED,
+                        "CreatePartitions with an empty list of assignments",
                         d -> d.request() instanceof CreatePartitionsRequestData asked
                                 && d.is("INVALID_REPLICA_ASSIGNMENT", "NONE")
                                 && List.of().equals(asked.topics().find(d.key()).assignments())));

@@ -385,19 +385,19 @@ final class Transactions implements Story {
     public List<Accepted> accepted() {
         return List.of(
                 Accepted.answer(
-                        Records.ERRORS,
+                        "a Produce with several flaws",
                         d -> d.request() instanceof ProduceRequestData asked
                                 && "".equals(asked.transactionalId())
                                 && d.is("UNKNOWN_TOPIC_OR_PARTITION", "INVALID_RECORD")),
                 Accepted.answer(
-                        Records.ERRORS,
+                        "a transaction's AddPartitionsToTxn or Produce with several flaws",
                         d -> (d.isErrorOf("AddPartitionsToTxn")
                                         && List.of("OPERATION_NOT_ATTEMPTED", "UNKNOWN_TOPIC_OR_PARTITION")
                                                 .contains(d.kafka())
                                         && !d.quorate().equals("NONE"))
                                 || (d.isErrorOf("Produce") && d.is(INVALID_REQUEST, INVALID_RECORD))),
                 Accepted.answer(
-                        Accepted.MALFORMED,
+                        "a write or commit that its transaction does not expect",
                         d -> d.isErrorOf("TxnOffsetCommit", "Produce")
                                 && d.is(TRANSACTION_ABORTABLE, INVALID_TXN_STATE)),
                 Accepted.answer(

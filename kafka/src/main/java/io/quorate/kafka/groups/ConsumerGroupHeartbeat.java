@@ -13,6 +13,7 @@ import io.quorate.node.api.HeartbeatApi.Settings;
 import io.quorate.node.api.HeartbeatApi.Strategy;
 import io.quorate.node.api.OffsetApi.Sender;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.door.access.Actions;
 import java.util.Arrays;
 import java.util.List;
@@ -81,13 +82,18 @@ record ConsumerGroupHeartbeat(TopicIds ids) {
                         body.rebalanceTimeoutMs() == UNCHANGED_TIMEOUT
                                 ? OptionalInt.empty()
                                 : OptionalInt.of(body.rebalanceTimeoutMs()),
-                        Optional.ofNullable(body.subscribedTopicNames()),
+                        Optional.ofNullable(body.subscribedTopicNames()).map(ConsumerGroupHeartbeat::possible),
                         Optional.ofNullable(body.subscribedTopicRegex()),
                         strategy,
                         Optional.ofNullable(body.rackId())),
                 Optional.ofNullable(body.topicPartitions()).map(held -> held.stream()
                         .map(topic -> new Partitions(TopicIds.firstGroupIdOf(topic.topicId()), topic.partitions()))
                         .toList()));
+    }
+
+    /** A name that no topic can have is a missing topic, so the member reads its other ones. */
+    private static List<String> possible(List<String> topics) {
+        return topics.stream().filter(topic -> TopicName.check(topic).isEmpty()).toList();
     }
 
     /** Every answer has the whole assignment, so a lost one needs no repair. */
