@@ -131,11 +131,15 @@ class DownloadTest {
                 .sorted()
                 .toList();
 
+        // The console's jar contains this library.
+        assertEquals(
+                1,
+                listed.stream().filter(name -> name.matches("lit-html-\\d.*")).count());
         assertEquals(
                 run("ls quorate-$V/lib | grep '[.]jar$' | grep -vx quorate-cli.jar")
                         .lines()
                         .toList(),
-                listed);
+                listed.stream().filter(name -> !name.startsWith("lit-html-")).toList());
     }
 
     @ParameterizedTest(name = "quorate-{0}")
