@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {commandsToCopy} from '../src/main/resources/io/quorate/console/core/remedies.js';
+import {withoutEffect} from '../src/main/resources/io/quorate/console/core/settings.js';
 import {DURATION, limit, problemOfLimit, SIZE, written} from '../src/main/resources/io/quorate/console/core/units.js';
 import {rows} from './guards.js';
 
@@ -33,4 +34,21 @@ test('a limit whose unit is missing, unknown or ambiguous is refused', () => {
     assert.notEqual(problemOfLimit(DURATION, text), '', text);
   }
   assert.notEqual(problemOfLimit(SIZE, '10'), '');
+});
+
+test('a setting gets a warning if a change names it in vain, or puts it out of effect', () => {
+  const compacted = {'cleanup.policy': 'compact', compaction: 'on'};
+  const cases = [
+    [['retention.ms'], {...compacted, 'retention.ms': '5'}, undefined, ['retention.ms']],
+    [['segment.ms'], {...compacted, 'retention.ms': '5'}, undefined, []],
+    [['cleanup.policy'], {...compacted, 'inherited.retention.bytes': '5'}, {}, ['retention.bytes']],
+    [['retention.ms'], {...compacted, 'cleanup.policy': 'compact,delete', 'retention.ms': '5'}, {}, []],
+    [['compaction'], {compaction: 'on'}, {}, ['compaction=on']],
+    [['compaction'], {...compacted, 'min.compaction.lag.ms': '10'}, {}, []],
+    [['compaction'], {...compacted, 'min.compaction.lag.ms': '10', 'max.compaction.lag.ms': '9'}, {}, ['max.compaction.lag.ms']],
+  ];
+
+  for (const [named, after, before, warned] of cases) {
+    assert.deepEqual(withoutEffect(named, after, before).map(sentence => sentence.split(' ')[0]), warned, JSON.stringify(after));
+  }
 });

@@ -145,6 +145,12 @@ describe('the retention of a topic', () => {
     assert.deepEqual((await cluster.call(`GET /v1/topics/${name}`)).topic.settings, {});
   });
 
+  inBrowser('gets a warning if the policy gives it no effect', async page => {
+    await carryOut(await begin(page, 'topics/%-compacted > Change > Keep records for=7d', await fixture('%-compacted')));
+
+    await see(page, 'retention.ms deletes nothing while');
+  });
+
   inBrowser('is priced when it begins to apply because the empty cleanup.policy is removed', async page => {
     const name = await fixture('', {'cleanup.policy': 'none', 'retention.ms': '1'});
 

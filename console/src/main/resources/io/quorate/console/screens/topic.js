@@ -4,6 +4,7 @@ import {about, bytes, count, duration, plural} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
 import {query} from '../core/query.js';
 import {go, link} from '../core/router.js';
+import {withoutEffect} from '../core/settings.js';
 import {DURATION, limit, problemOfLimit, SIZE, written} from '../core/units.js';
 import {actionButton} from '../ui/action.js';
 import {chart} from '../ui/chart.js';
@@ -233,6 +234,7 @@ function alter(described) {
       set: givenSettings(value, present).map(setting => setting.join('=')),
     }),
     done: () => `Changed the topic ${topic}.`,
+    warnings: (answer, value) => withoutEffect(givenSettings(value, present).map(([name]) => name), answer.topic?.settings, own),
   });
 }
 

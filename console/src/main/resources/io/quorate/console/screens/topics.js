@@ -4,6 +4,7 @@ import {about, count, plural} from '../core/format.js';
 import {html} from '../core/html.js';
 import {query} from '../core/query.js';
 import {go, link, param} from '../core/router.js';
+import {withoutEffect} from '../core/settings.js';
 import {actionButton} from '../ui/action.js';
 import {atLeast, health, silence, sizeOf} from '../ui/health.js';
 import {nameFilter, noMatch, wantedNames, wantsInternal} from '../ui/names.js';
@@ -91,4 +92,6 @@ export const createTopic = prefix => actionButton({
     go(link(['topics', value('topic')]));
     return `Created the topic ${value('topic')}.`;
   },
+  // The defaults of a namespace may contradict the form.
+  warnings: ({topic}, value) => withoutEffect([...givenSettings(value, {}).map(([name]) => name), ...(value('compact') ? ['compaction'] : [])], topic?.settings),
 }, 'primary');

@@ -55,6 +55,7 @@ const RETRY_MS = 500;
  * @property {(value: Values) => string} [authorization] a login for this call alone, unless it is empty
  * @property {(value: Values) => Promise<View>} [preview] a dry run or the price, which the user sees before the change
  * @property {(answer: AnswerOf<R>, value: Values) => string} [done] returns the sentence that reports the success
+ * @property {(answer: AnswerOf<R>, value: Values) => string[]} [warnings] sentences that follow it
  * @property {(answer: AnswerOf<R>) => View} [result] stays in the dialog, such as a token that is shown once
  */
 
@@ -192,7 +193,8 @@ async function submit(own) {
       if (open === own) {
         element()?.close();
       }
-      toast('ok', action.done?.(answer, value) ?? 'Done.');
+      const warnings = action.warnings?.(answer, value) ?? [];
+      toast(warnings.length > 0 ? 'warn' : 'ok', [action.done?.(answer, value) ?? 'Done.', ...warnings].join(' '));
     } else if (open !== own) {
       toast('warn', `${action.title}: done, but the dialog was closed before it could show the result.`);
     }

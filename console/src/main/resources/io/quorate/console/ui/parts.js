@@ -5,6 +5,8 @@ import {link, linkWith, param, setParams} from '../core/router.js';
 import {icon} from './icons.js';
 
 const TOAST_MS = 6_000;
+/** A long text stays until it can have been read. */
+const MS_PER_CHARACTER = 80;
 
 /** What a colour means. Each tone has a shape too. @typedef {'ok' | 'warn' | 'bad' | 'info' | 'idle'} Tone */
 
@@ -105,7 +107,7 @@ export function toast(tone, text) {
   hide = setTimeout(() => {
     shown = undefined;
     redraw();
-  }, TOAST_MS);
+  }, Math.max(TOAST_MS, text.length * MS_PER_CHARACTER));
   redraw();
 }
 
