@@ -383,11 +383,20 @@ describe('the page of a compacted topic', () => {
     await assertAccessible(page);
 
     await lookUp('');
-    await see(page, 'The key was never written to partition');
+    await see(page, 'The key was never written to any partition');
 
     await page.getByLabel('Key format').selectOption('Hex');
     await lookUp('00 ff');
     await see(page, 'of bytes');
+
+    for (const partition of [0, 1]) {
+      await cluster.call(`POST /v1/topics/table/partitions/${partition}/records`, {records: [{keyBase64: '/w==', value: 'twice'}]});
+    }
+    await lookUp('ff');
+    await see(page, 'The key has an older value in partition');
+    await press(page, 'Delete the key');
+    await press(page.getByRole('dialog'), 'Delete the key');
+    await see(page, 'The key was never written to any partition');
   });
 });
 

@@ -12,7 +12,9 @@ import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.node.server.QuorateServer;
+import io.quorate.wire.Partitioner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("sockets")
 @DisplayName("quorate get")
@@ -82,7 +85,8 @@ class GetVerbTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource({
-        "get prices hex, 4, has no value in prices/",
+        "get prices hex, 4, has no value in any of the 3 partitions of prices",
+        "get prices/1 hex, 4, has no value in prices/1",
         "get prices hex:00ff, 4, --key-format hex",
         "get prices/3 tea, 4, UNKNOWN_PARTITION",
         "get prices 0g --key-format hex, 2, is not hex",
@@ -115,6 +119,51 @@ class GetVerbTest {
         assertEquals(0, cli().withInput("lock:mine\n").run(append).exitCode());
         assertEquals(5, cli().withInput("lock:yours\n").run(append).exitCode());
         assertEquals("mine\n", run("get prices lock").out());
+    }
+
+    @ParameterizedTest(name = "in the partitions [{0}]")
+    @ValueSource(strings = {"", "0", "1", "2", "02", "21", "120"})
+    @DisplayName(
+            "finds the newest value of a key, and append --tombstone deletes each one, wherever they were written:")
+    void anywhere(String partitions) {
+        String topic = "people" + partitions;
+        run("topic create " + topic + " --compact --partitions 3");
+        for (char partition : partitions.toCharArray()) {
+            cli().withInput("in " + partition + "\n").run("append", topic + "/" + partition, "--key", "ann");
+            assertEquals("in " + partition + "\n", run("get " + topic + " ann").out());
+        }
+        run("topic alter " + topic + " --partitions 4 --yes");
+        Ran found = run("get " + topic + " ann");
+        assertEquals(partitions.isEmpty() ? 4 : 0, found.exitCode(), found::err);
+        assertEquals(partitions.length() > 1, found.err().contains("older value"), found::err);
+
+        Ran deleted = run("append " + topic + " --tombstone ann");
+
+        assertTrue(deleted.out().startsWith("acknowledged " + Math.max(1, partitions.length())), deleted::err);
+        for (String where : List.of("", "/0", "/1", "/2")) {
+            assertEquals(4, run("get " + topic + where + " ann").exitCode(), where);
+        }
+    }
+
+    @Test
+    @DisplayName("sees no value behind an open transaction, so append --tombstone is refused until that has ended")
+    void hidden() {
+        run("topic create held --compact --partitions 2");
+        int other = 1 - Partitioner.partition("ann".getBytes(UTF_8), 2);
+        try (QuorateClient client = QuorateClient.connect("quorate://" + server.clientAddress());
+                TransactionalProducer producer = client.transactionalProducer("holder")) {
+            producer.transact(open -> {
+                open.send("held", other, LogRecord.of("ann".getBytes(UTF_8), new byte[1]))
+                        .join();
+
+                assertTrue(run("get held ann").err().contains("no committed value in held/" + other));
+                Ran refused = run("append held --tombstone ann --delivery-timeout 5s");
+                assertEquals(6, refused.exitCode(), refused::err);
+                assertTrue(refused.err().contains("may hide a value"), refused::err);
+            });
+        }
+
+        assertTrue(run("append held --tombstone ann").out().contains("held/" + other + " @1"));
     }
 
     @Test

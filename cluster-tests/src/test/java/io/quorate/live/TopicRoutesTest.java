@@ -13,9 +13,12 @@ import com.google.gson.JsonParser;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
+import io.quorate.wire.Partitioner;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -240,6 +243,94 @@ class TopicRoutesTest {
         assertEquals(
                 IntStream.range(0, 100).boxed().toList(),
                 follower.keys.stream().sorted().toList());
+    }
+
+    private static void createTable(String topic, int partitions) throws Exception {
+        String json =
+                "{'topic':'%s','partitions':%d,'replicationFactor':1,'settings':{'cleanup.policy':'compact','compaction':'on'}}";
+        assertFalse(send(cluster.node(1), "POST", "", json.formatted(topic, partitions))
+                .has("error"));
+    }
+
+    private static String valueIn(JsonObject answer) {
+        assertFalse(answer.has("error"), answer::toString);
+        return answer.has("record")
+                ? answer.getAsJsonObject("record").get("value").getAsString()
+                : "none";
+    }
+
+    @Test
+    @DisplayName("find the newest value of a key in any partitions, and delete it in just those")
+    void keysAnywhere() throws Exception {
+        createTable("people", 3);
+        TestNode node = cluster.node(2);
+        for (List<Integer> partitions : List.<List<Integer>>of(
+                List.of(), List.of(0), List.of(1), List.of(2), List.of(2, 0), List.of(0, 1, 2))) {
+            for (int partition : partitions) {
+                send(
+                        node,
+                        "POST",
+                        "/people/partitions/" + partition + "/records",
+                        "{'records':[{'key':'a/b','value':'in " + partition + "'}]}");
+                JsonObject found = send(node, "GET", "/people/keys/a%2Fb", "");
+                assertEquals("in " + partition, valueIn(found));
+                assertEquals(
+                        partitions.indexOf(partition),
+                        found.getAsJsonArray("otherPartitions").size());
+                long appendedMillis =
+                        found.getAsJsonObject("record").get("appendTimeMs").getAsLong();
+                Await.until("the next value is newer", SOON, () -> System.currentTimeMillis() > appendedMillis);
+            }
+            int usual = Partitioner.partition("a/b".getBytes(UTF_8), 3);
+            assertEquals(
+                    partitions.contains(usual) ? "in " + usual : "none",
+                    valueIn(send(node, "GET", "/people/keys/a%2Fb?partitionByKey=true", "")));
+            assertTrue(send(node, "DELETE", "/people/keys?key=a/b&groupId=999999", "")
+                    .toString()
+                    .contains("TOPIC_RECREATED"));
+
+            JsonObject deleted = send(node, "DELETE", "/people/keys/a%2Fb", "");
+
+            assertEquals(
+                    partitions.stream().sorted().toList(),
+                    all(deleted, "tombstones").stream()
+                            .map(place -> place.get("partition").getAsInt())
+                            .toList());
+            String session = "consistency=session&sessionToken="
+                    + deleted.get("sessionToken").getAsString();
+            assertEquals("none", valueIn(send(cluster.node(3), "GET", "/people/keys?key=a/b&" + session, "")));
+        }
+    }
+
+    @Test
+    @DisplayName("refuse to delete a key that an open transaction may hide, and to miss one in a silent partition")
+    void hiddenKeys() throws Exception {
+        createTable("hidden", 6);
+        byte[] key = "ann".getBytes(UTF_8);
+        int usual = Partitioner.partition(key, 6);
+        TestNode node = cluster.leader("hidden", usual);
+        int other = IntStream.range(0, 6)
+                .filter(partition -> cluster.leader("hidden", partition).id() != node.id())
+                .filter(partition -> cluster.leader("hidden", partition).id()
+                        != cluster.registryLeader().id())
+                .findFirst()
+                .orElseThrow();
+        try (QuorateClient client = QuorateClient.connect(cluster.clientConfig().withRequestTimeout(Await.HANG));
+                TransactionalProducer producer = client.transactionalProducer("holder")) {
+            producer.transact(open -> {
+                open.send("hidden", other, LogRecord.of(key, key)).join();
+                String refusal = send(node, "DELETE", "/hidden/keys/ann", "").toString();
+                assertTrue(refusal.contains("transaction in partition " + other + " may hide"), refusal);
+            });
+        }
+        assertEquals(
+                1,
+                all(send(node, "DELETE", "/hidden/keys/ann", ""), "tombstones").size());
+
+        cluster.leader("hidden", other).kill();
+
+        String refusal = send(node, "GET", "/hidden/keys/ann", "").toString();
+        assertTrue(refusal.contains("may have the key"), refusal);
     }
 
     @Test

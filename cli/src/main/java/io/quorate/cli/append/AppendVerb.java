@@ -165,8 +165,13 @@ public final class AppendVerb extends ClientVerb {
             TopicInfo topic = client.admin().describeTopic(where.topic());
             session.keep(client.session(), () -> {
                 if (expectedOffset == null) {
-                    Destinations destinations =
-                            new Destinations(client, topic, config.withStopAtFailure(true), repartition, terminal());
+                    Destinations destinations = new Destinations(
+                            client,
+                            topic,
+                            config.withStopAtFailure(true),
+                            repartition,
+                            !options.tombstones().isEmpty(),
+                            terminal());
                     input.checkAll(destinations::check);
                     progress.start();
                     new LineSender(input, destinations, ledger).sendAll();

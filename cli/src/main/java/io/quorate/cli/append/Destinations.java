@@ -9,8 +9,10 @@ import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.wire.Partitioner;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -27,18 +29,27 @@ final class Destinations {
     private final TopicInfo topic;
     private final ProducerConfig config;
     private final boolean keepsPartitions;
+    private final boolean seeksKeys;
     private final Terminal terminal;
     private final Map<Integer, Producer> producers = new HashMap<>();
     private long unflushedBytes;
     private boolean warned;
 
-    Destinations(QuorateClient client, TopicInfo topic, ProducerConfig config, boolean repartition, Terminal terminal) {
+    /** @param deletesKeys whether the records are those of {@code --tombstone} */
+    Destinations(
+            QuorateClient client,
+            TopicInfo topic,
+            ProducerConfig config,
+            boolean repartition,
+            boolean deletesKeys,
+            Terminal terminal) {
         this.client = client;
         this.topic = topic;
         this.config = config;
         this.keepsPartitions = !repartition
                 && config.partition().isEmpty()
                 && topic.partitions().size() > 1;
+        this.seeksKeys = deletesKeys && keepsPartitions && new TopicSettings(topic.settings(), Map.of()).isCompacted();
         this.terminal = terminal;
         // A missing partition is refused before the input is consumed.
         producers.put(ANY_PARTITION, client.producer(topic.name(), config));
@@ -68,8 +79,8 @@ final class Destinations {
         }
     }
 
-    /** The producer for a record that was {@linkplain #check checked}. It may wait for earlier records. */
-    Producer of(InputRecord read) {
+    /** The producers for a record that was {@linkplain #check checked}. It may wait for earlier records. */
+    List<Producer> of(InputRecord read) {
         if (producers.size() > 1) {
             // Each producer has a buffer of its own. Together they must not fill more than one.
             unflushedBytes += RECORD_BYTES + bytesOf(read.record());
@@ -77,9 +88,18 @@ final class Destinations {
                 flush();
             }
         }
+        if (seeksKeys) {
+            return new TombstonePlaces(client, topic.name(), config.deliveryTimeout())
+                    .of(read.record().key().orElseThrow()).stream()
+                            .map(this::producerOf)
+                            .toList();
+        }
+        return List.of(producerOf(keepsPartitions ? read.partition().orElse(ANY_PARTITION) : ANY_PARTITION));
+    }
+
+    private Producer producerOf(int partition) {
         return producers.computeIfAbsent(
-                keepsPartitions ? read.partition().orElse(ANY_PARTITION) : ANY_PARTITION,
-                partition -> client.producer(topic.name(), config.withPartition(partition)));
+                partition, first -> client.producer(topic.name(), config.withPartition(first)));
     }
 
     private static long bytesOf(LogRecord record) {

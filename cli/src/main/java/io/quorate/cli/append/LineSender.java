@@ -10,6 +10,7 @@ import io.quorate.client.QuorateException.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -89,17 +90,19 @@ final class LineSender {
                 return false;
             }
             destinations.check(read);
-            Producer producer;
+            List<Producer> producers;
             try {
-                producer = destinations.of(read);
+                producers = destinations.of(read);
             } catch (QuorateException e) {
                 throw CliException.of(e, input.place(number, read.line()));
             }
             // The callback must not keep the record in memory.
             long line = read.line();
             lastSent = number;
-            ledger.onSend();
-            producer.send(read.record(), (result, error) -> onCompletion(number, line, result, error));
+            for (Producer producer : producers) {
+                ledger.onSend();
+                producer.send(read.record(), (result, error) -> onCompletion(number, line, result, error));
+            }
             return true;
         }
     }

@@ -69,8 +69,9 @@ public final class InputOptions {
     @Option(
             names = "--tombstone",
             paramLabel = "KEY",
-            description = "Read no input, and append a record without a value for this key. A compacted topic then"
-                    + " forgets the key. May be repeated.")
+            description =
+                    "Read no input, and append a record without a value for this key. A compacted topic then"
+                            + " forgets the key. Without a partition, the record goes to each one that has a value. May be repeated.")
     private List<String> tombstones = List.of();
 
     @Option(

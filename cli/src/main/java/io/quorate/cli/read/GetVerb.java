@@ -7,6 +7,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.data.KeyPlaces;
 import io.quorate.cli.data.PartitionOption;
 import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.data.SessionFile;
@@ -23,6 +24,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,7 +35,7 @@ import picocli.CommandLine.Parameters;
         name = "get",
         header = "Print the latest value of a key in a compacted topic.",
         description = {
-            "It exits with 4 if the key has no value. Without a partition, it asks the one that append chooses for the key.",
+            "It exits with 4 if the key has no value. Without a partition, it asks all, and prints the value that was appended last.",
             "For compare-and-set, give the nextOffset of -o json to append --expect-offset, in the same partition."
         })
 public final class GetVerb extends ClientVerb {
@@ -86,13 +88,17 @@ public final class GetVerb extends ClientVerb {
         try (QuorateClient client = connect()) {
             choice.node().ifPresent(node -> AbstractReadVerb.checkReplica(client, where, node));
             session.keep(client.session(), () -> {
-                Values values = client.values(where.topic(), choice.applyTo(ReaderConfig.fromStart()));
-                Values.Latest latest = where.partition().isPresent()
-                        ? values.get(where.partition().getAsInt(), bytes)
-                        : values.get(bytes);
-                print(where.topic(), bytes, latest);
-                if (latest.record().isEmpty()) {
-                    throw noValue(where, bytes, latest);
+                ReaderConfig read = choice.applyTo(ReaderConfig.fromStart());
+                Values values = client.values(where.topic(), read);
+                int asked = where.partition().isPresent()
+                        ? 1
+                        : client.describeTopic(where.topic(), read).partitions().size();
+                KeyPlaces places = where.partition().isPresent()
+                        ? KeyPlaces.inPartition(values, where.partition().getAsInt(), bytes)
+                        : KeyPlaces.inTopic(values, asked, bytes);
+                print(where.topic(), bytes, places);
+                if (places.withValue().isEmpty()) {
+                    throw noValue(where.topic(), bytes, places, asked);
                 }
             });
         }
@@ -113,7 +119,11 @@ public final class GetVerb extends ClientVerb {
         }
     }
 
-    private void print(String topic, byte[] bytes, Values.Latest latest) {
+    private void print(String topic, byte[] bytes, KeyPlaces places) {
+        Values.Latest latest = places.newest();
+        List<Integer> others = places.withValue().stream()
+                .filter(each -> each != latest.partition())
+                .toList();
         RecordPrinter printer = new RecordPrinter(terminal(), topic, format, null, null, TimeKind.APPEND_TIME);
         if (format == RecordPrinter.Format.JSON) {
             Map<String, Object> object = latest.record().map(printer::json).orElseGet(() -> {
@@ -123,47 +133,46 @@ public final class GetVerb extends ClientVerb {
                 return none;
             });
             object.put("nextOffset", latest.nextOffset());
+            object.put("otherPartitions", others);
             terminal().println(Json.write(object));
         } else {
             latest.record().ifPresent(printer::print);
         }
         terminal().flush();
-        if (latest.isHeldBack()) {
-            new OpenTransactions(terminal())
-                    .tell(Map.of(new TopicPartition(topic, latest.partition()), latest.nextOffset()));
+        if (!others.isEmpty()) {
+            terminal()
+                    .error("warning: this value is from " + topic + "/" + latest.partition()
+                            + "; the key has an older value in "
+                            + others.stream().map(other -> topic + "/" + other).collect(Collectors.joining(", ")));
         }
+        Map<TopicPartition, Long> heldBack = new TreeMap<>();
+        places.heldBack().forEach((held, offset) -> heldBack.put(new TopicPartition(topic, held), offset));
+        new OpenTransactions(terminal()).tell(heldBack);
         if (replicas.namesFreshness()) {
             terminal()
-                    .error(latest.staleness()
+                    .error(places.staleness()
                             .map(behind -> "the answer was at most " + behind.toMillis() + " ms behind")
                             .orElse("the replica could not tell how far it was behind"));
         }
     }
 
-    private CliException noValue(PartitionTarget where, byte[] bytes, Values.Latest latest) {
+    private CliException noValue(String topic, byte[] bytes, KeyPlaces places, int askedPartitions) {
         List<String> hints = new ArrayList<>();
         if (keyFormat == KeyFormat.TEXT && TypedBytes.readings(key).size() > 1) {
             hints.add("KEY is taken letter by letter; --key-format hex or base64 gives other bytes");
         }
-        if (latest.isHeldBack()) {
+        String lack;
+        if (!places.heldBack().isEmpty()) {
+            int held = places.heldBack().firstKey();
+            lack = " has no committed value in " + topic + "/" + held + " below offset "
+                    + places.heldBack().get(held) + "; an open transaction holds back the records from there on";
             hints.add("ask again when that transaction has ended");
+        } else if (askedPartitions > 1) {
+            lack = " has no value in any of the " + askedPartitions + " partitions of " + topic;
+        } else {
+            lack = " has no value in " + topic + "/" + places.newest().partition() + ", which ends at offset "
+                    + places.newest().nextOffset();
         }
-        if (where.partition().isEmpty()
-                && !(latest.isHeldBack() && latest.earlierPartitions().isEmpty())) {
-            hints.add(
-                    latest.earlierPartitions().isEmpty()
-                            ? "if the key's writer has chosen the partition in another way, name it with --partition;"
-                                    + " kcat and librdkafka do so unless they have partitioner=murmur2_random"
-                            : "the topic has grown; for a value from before that, try "
-                                    + latest.earlierPartitions().stream()
-                                            .map(earlier -> "--partition " + earlier)
-                                            .collect(Collectors.joining(", then ")));
-        }
-        String partition = where.topic() + "/" + latest.partition();
-        String lack = latest.isHeldBack()
-                ? " has no committed value in " + partition + " below offset " + latest.nextOffset()
-                        + "; an open transaction holds back the records from there on"
-                : " has no value in " + partition + ", which ends at offset " + latest.nextOffset();
         return new CliException(
                 ExitCode.NOT_FOUND,
                 "NO_VALUE",

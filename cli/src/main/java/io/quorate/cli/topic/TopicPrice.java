@@ -83,9 +83,9 @@ final class TopicPrice {
             return Optional.empty();
         }
         return Optional.of(
-                "this moves keys of " + topic.name() + " for good, and leaves their values behind: quorate get"
-                        + " looks for them in their new partitions, and only a tombstone in its old partition removes an old"
-                        + " value: quorate append TOPIC/N --tombstone KEY");
+                "this moves keys of " + topic.name() + " for good, and leaves their values behind: a producer's"
+                        + " tombstone misses an old value, and quorate get still finds it; quorate append TOPIC"
+                        + " --tombstone KEY deletes a key in every partition");
     }
 
     /** Empty unless the topic gets fewer replicas. */

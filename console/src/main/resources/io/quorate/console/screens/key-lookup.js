@@ -2,9 +2,11 @@
 import {call} from '../core/api.js';
 import {quorate} from '../core/commands.js';
 import {base64Of, bytesOf} from '../core/content.js';
+import {plural} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
 import {load, refresh} from '../core/query.js';
 import {go, link, linkWith, param} from '../core/router.js';
+import {actionButton} from '../ui/action.js';
 import {icon} from '../ui/icons.js';
 import {panel} from '../ui/parts.js';
 import {empty, loaded, needs} from '../ui/states.js';
@@ -27,7 +29,7 @@ export function keyLookup(topic) {
     <form id="find-key" role="search" aria-label="Latest value" @submit=${onSubmit}>
       ${field('key', 'Key')}
       ${select('keyForm', 'Key format', KEY_FORMS)}
-      ${topic.partitions.length > 1 ? field('partition', 'Partition', {pattern: '\\d+', placeholder: 'by key'}) : nothing}
+      ${topic.partitions.length > 1 ? field('partition', 'Partition', {pattern: '\\d+', placeholder: 'all'}) : nothing}
       <button>${icon('search')}Look up</button>
     </form>
     <div id="latest">${param('get') ? latest(topic) : nothing}</div>`));
@@ -49,15 +51,29 @@ function latest(topic) {
     const answer = await call('GET /v1/topics/{topic}/keys', request, {signal});
     return {...answer, content: bytesOf(answer.record?.value, answer.record?.valueBase64)};
   };
-  return loaded(load(`key ${JSON.stringify(request)}`, ask, {everyMs: Infinity}), ({record, partition, earlierPartitions, content}) => {
+  return loaded(load(`key ${JSON.stringify(request)}`, ask, {everyMs: Infinity}), ({record, partition, otherPartitions, content}) => {
     if (!record) {
-      const elsewhere = earlierPartitions.length > 0 ? ` Before the topic grew, it belonged to partition ${earlierPartitions.join(' or ')}.` : '';
       const get = quorate('get', [topic.name, keyBase64 ?? typed], {'key-format': form && 'base64', partition: named});
-      return empty('No value', `The key was never written to partition ${partition}, or it was deleted.${elsewhere}`, get);
+      return empty('No value', `The key was never written to ${named === undefined ? 'any partition' : `partition ${partition}`}, or it was deleted.`, get);
     }
     const place = link(['records'], {topic: topic.name, partition, from: 'offset', offset: record.offset});
+    const older = otherPartitions.length > 0 ? `. The key has an older value in partition ${otherPartitions.join(' and ')}.` : '';
     return html`
-      <p class="padded">At <a href=${place}>${topic.name}/${partition}@${record.offset}</a></p>
+      <div class="padded row"><span>At <a href=${place}>${topic.name}/${partition}@${record.offset}</a>${older}</span>${remove(topic, request)}</div>
       ${details(topic, {timestampMs: '0', ...record, partition}, content)}`;
   });
 }
+
+/** @param {Api['Topic']} topic @param {{key?: string, keyBase64?: string}} asked */
+const remove = ({name: topic, partitions}, {key, keyBase64}) => actionButton({
+  label: 'Delete the key',
+  title: `Delete a key of ${topic}`,
+  about: html`Appends a tombstone for <code>${key ?? `base64:${keyBase64}`}</code> to each partition that has a value. Compaction then removes the values for good.`,
+  right: {operation: 'write', topic},
+  danger: true,
+  route: 'DELETE /v1/topics/{topic}/keys',
+  request: () => ({topic, key, keyBase64, groupId: partitions[0]?.groupId}),
+  // The command takes only a text, and might take it for an option.
+  command: /^\w[\w ./-]*$/.test(key ?? '') ? () => quorate('append', [topic], {tombstone: key}) : undefined,
+  done: ({tombstones}) => `Deleted the key in ${plural(tombstones.length, 'partition')}.`,
+}, 'small');

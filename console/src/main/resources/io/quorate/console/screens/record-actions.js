@@ -47,7 +47,8 @@ function compose({name: topic, partitions}, {label, subject, about, partition, r
       {
         name: 'partition', label: 'Partition', value: partition, placeholder: last > 0 ? `0 to ${last}, or by the key` : '0', half: record !== undefined,
         check: text => (/^\d*$/.test(text) && Number(text) <= last ? '' : `${topic} has ${last > 0 ? `the partitions 0 to ${last}` : 'only the partition 0'}.`),
-        warn: text => (text === '' && last > 0 && draft.key.form !== 'none' ? 'Some clients, such as librdkafka, hash keys differently. To keep their order, name the partition that has this key.' : ''),
+        warn: text => (text !== '' || last === 0 || draft.key.form === 'none' ? '' : `Some clients, such as librdkafka, hash keys differently. ${draft.value.form === 'none'
+          ? 'This tombstone reaches one partition. The look-up on the page of a compacted topic deletes a key in all.' : 'To keep their order, name the partition that has this key.'}`),
       },
       ...(record ? [{name: 'timestamp', label: 'Timestamp', half: true, options: /** @type {[string, string][]} */ ([
         ['kept', record.timestampMs === '0' ? 'None, as before' : `${moment(record.timestampMs)}, as before`], ['', 'Now'],

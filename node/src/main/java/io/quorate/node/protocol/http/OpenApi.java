@@ -94,7 +94,9 @@ final class OpenApi {
     private void addRoute(Route route) {
         Map<String, Object> operation =
                 add(route.method(), route.path(), route.name(), route.summary(), success(route));
-        boolean ownMessages = route.kind() == Route.Kind.TOPIC_APPEND || route.kind() == Route.Kind.TOPIC_READ;
+        boolean ownMessages = route.kind() == Route.Kind.TOPIC_APPEND
+                || route.kind() == Route.Kind.TOPIC_READ
+                || route.kind() == Route.Kind.KEY_DELETION;
         Schemas.describe(
                 operation,
                 ownMessages
@@ -122,7 +124,7 @@ final class OpenApi {
     private Object success(Route route) {
         Object output = schemas.ofResponse(route.output());
         return switch (route.kind()) {
-            case UNARY, APPEND, TOPIC_APPEND -> content("Success.", Exchange.JSON, output);
+            case UNARY, APPEND, TOPIC_APPEND, KEY_DELETION -> content("Success.", Exchange.JSON, output);
             case LINES -> content(LINES, StreamedResponse.LINES, output);
             case EVENTS -> content(EVENTS, StreamedResponse.EVENTS, STRING);
             case WATCH ->

@@ -40,7 +40,8 @@ record Route(
         EVENTS,
         WATCH,
         TOPIC_APPEND,
-        TOPIC_READ
+        TOPIC_READ,
+        KEY_DELETION
     }
 
     @SuppressWarnings("unchecked") // Requests are built only from the method's own prototype.

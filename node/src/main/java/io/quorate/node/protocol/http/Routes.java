@@ -6,6 +6,8 @@ import io.quorate.node.protocol.http.json.Shape;
 import io.quorate.v1.AppendTopicRequest;
 import io.quorate.v1.AppendTopicResponse;
 import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.DeleteKeyRequest;
+import io.quorate.v1.DeleteKeyResponse;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.IssuerServiceGrpc;
@@ -77,13 +79,20 @@ final class Routes {
                         "Find the offset of a time"),
                 value("/keys/{key}", "Get the latest value of a key"),
                 value("/keys", "Get the latest value of a key of any bytes").as("GetValueByQuery", Kind.UNARY),
+                deletion("/keys/{key}", "DeleteKey", "Delete a key in all partitions"),
+                deletion("/keys", "DeleteKeyByQuery", "Delete a key of any bytes in all partitions"),
                 Route.of("POST", PARTITION + "/trim", LogServiceGrpc.getTrimMethod(), "Delete the oldest records"),
                 Route.of("GET", TOPIC + "/search", SearchServiceGrpc.getSearchMethod(), "Find records, page by page"));
     }
 
     private static Route value(String path, String summary) {
-        return Route.of("GET", TOPIC + path, LogServiceGrpc.getGetValueMethod(), summary)
-                .withInput(shape -> shape.without("partitionByKey"));
+        return Route.of("GET", TOPIC + path, LogServiceGrpc.getGetValueMethod(), summary);
+    }
+
+    private static Route deletion(String path, String name, String summary) {
+        return Route.of("DELETE", TOPIC + path, LogServiceGrpc.getGetValueMethod(), summary)
+                .as(name, Kind.KEY_DELETION)
+                .withMessages(DeleteKeyRequest.getDefaultInstance(), DeleteKeyResponse.getDefaultInstance());
     }
 
     private static Route read(String path, String summary) {

@@ -18,12 +18,16 @@ import io.quorate.node.protocol.http.json.BadInputException;
 import io.quorate.node.protocol.http.json.JsonInput;
 import io.quorate.node.protocol.http.json.JsonOutput;
 import io.quorate.node.protocol.http.json.Shape;
+import io.quorate.node.protocol.http.records.KeyDeletion;
+import io.quorate.node.protocol.http.records.KeyLookup;
 import io.quorate.node.protocol.http.records.KeyedAppend;
 import io.quorate.node.protocol.http.records.RecordStream;
 import io.quorate.node.protocol.http.records.TopicAppend;
 import io.quorate.node.protocol.http.records.TopicStream;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendTopicRequest;
+import io.quorate.v1.DeleteKeyRequest;
+import io.quorate.v1.GetValueRequest;
 import io.quorate.v1.PlainRecords;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadTopicRequest;
@@ -180,6 +184,10 @@ final class Translator {
             KeyedAppend.start(exchange, calls, backend.features(), append, key.get(), reply);
         } else if (key.isPresent() && !route.method().equals("GET")) {
             throw new BadInputException(KeyedAppend.HEADER, "works only for appends; leave it out");
+        } else if (request instanceof GetValueRequest get && !get.hasPartition() && !get.getPartitionByKey()) {
+            new KeyLookup(backend, exchange, get).start(reply);
+        } else if (request instanceof DeleteKeyRequest delete) {
+            new KeyDeletion(backend, exchange, delete, reply).start();
         } else {
             calls.ask(route.rpc(), request, reply, exchange::refuse);
         }

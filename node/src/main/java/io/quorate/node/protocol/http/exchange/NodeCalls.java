@@ -77,6 +77,17 @@ public final class NodeCalls {
         });
     }
 
+    /** Like {@link #ask}, for a later call of an exchange. It also waits for the quota, which the earlier ones may have used up. */
+    public <Q, P> void askWithinQuota(
+            MethodDescriptor<Q, P> method, Q request, Consumer<P> onAnswer, Consumer<Problem> onRefused) {
+        ask(method, request, onAnswer, problem -> {
+            if (!problem.is(Reason.QUOTA_EXCEEDED)
+                    || !retry(() -> askWithinQuota(method, request, onAnswer, onRefused))) {
+                onRefused.accept(problem);
+            }
+        });
+    }
+
     /** Starts a read. {@code onBytes} gets the size of each part of a response, as gRPC takes it into its buffers. */
     public <Q, P> void read(
             MethodDescriptor<Q, P> method,

@@ -95,6 +95,11 @@ public record Problem(
         return of(Refusal.of(Reason.INTERNAL, "internal error; the server's log has the details"));
     }
 
+    /** Returns this problem with these words before its message. */
+    public Problem after(String words) {
+        return new Problem(status, reason, words + message, metadata, retryable, retryMillis);
+    }
+
     public boolean is(Reason other) {
         return reason.equals(other.name());
     }

@@ -138,11 +138,7 @@ public final class TopicAppend {
         }
         if (request.getGroupId() != 0
                 && request.getGroupId() != topic.getPartitions(0).getGroupId()) {
-            exchange.refuse(Problem.of(Refusal.of(
-                            Reason.TOPIC_RECREATED,
-                            "partition 0 of \"" + topic.getName()
-                                    + "\" does not have this groupId; describe the topic again")
-                    .with("topic", topic.getName())));
+            exchange.refuse(topicCalls.recreated());
         } else if (producerId == 0 || topic.getEarlierPartitionCountsCount() == 0) {
             append(topic, topic.getPartitionsCount());
         } else {

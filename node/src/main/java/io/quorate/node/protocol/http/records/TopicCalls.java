@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.http.records;
 
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.protocol.http.exchange.Backend;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Looks a topic up for one exchange, and calls its partitions, a few at a time. HTTP loop only. */
@@ -42,8 +45,9 @@ final class TopicCalls {
 
     private final List<NodeCalls> workers = new ArrayList<>();
     private int busy;
+    private Optional<Problem> failure = Optional.empty();
 
-    /** @param onRefused gets the refusal of a look-up */
+    /** @param onRefused gets the refusal of a look-up, or the first {@linkplain #fail failure} */
     TopicCalls(Backend backend, Exchange exchange, String topic, Consumer<Problem> onRefused) {
         this.backend = backend;
         this.exchange = exchange;
@@ -101,6 +105,14 @@ final class TopicCalls {
                 .ifPresentOrElse(then, () -> describe(then));
     }
 
+    /** The refusal of a request whose {@code group_id} is not that of partition 0. */
+    Problem recreated() {
+        return Problem.of(Refusal.of(
+                        Reason.TOPIC_RECREATED,
+                        "partition 0 of \"" + topic + "\" does not have this groupId; describe the topic again")
+                .with("topic", topic));
+    }
+
     /** Runs a look-up again after a pause. Returns false instead if that has gone on for too long. */
     boolean retry(Runnable lookUp) {
         return pauses.retry(lookUp);
@@ -117,11 +129,16 @@ final class TopicCalls {
         List.copyOf(workers.subList(0, count)).forEach(calls -> work(calls, waiting, step, then));
     }
 
+    /** Starts no further step. When the running ones are done, the first problem is reported in place of {@code then}. */
+    void fail(Problem problem) {
+        failure = failure.or(() -> Optional.of(problem));
+    }
+
     private <T> void work(NodeCalls calls, Iterator<T> waiting, Step<T> step, Runnable then) {
-        if (waiting.hasNext()) {
+        if (failure.isEmpty() && waiting.hasNext()) {
             step.run(waiting.next(), calls, () -> exchange.execute(() -> work(calls, waiting, step, then)));
         } else if (--busy == 0) {
-            then.run();
+            failure.ifPresentOrElse(onRefused, then);
         }
     }
 }
