@@ -6,6 +6,7 @@ import static io.quorate.node.cluster.TransactionalWriter.textsOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.AppendTarget;
@@ -31,7 +32,9 @@ import io.quorate.node.cluster.coordinator.runtime.CoordinatorRuntime;
 import io.quorate.node.seam.PeerMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -91,6 +94,38 @@ class TransactionsTest {
         assertEquals(List.of("b=1"), read(right));
         cluster.await("the reader that follows", () -> follower.entries.size() == 2);
         assertEquals(2, VirtualCluster.marks(cluster.leader(left), left).highWatermark(), "markers take no offset");
+    }
+
+    @Test
+    @DisplayName("is not fenced by an earlier attempt to take its id, which has waited for the coordinator too")
+    void overtakenInit() {
+        writer.coordinator().crash();
+        Map<VirtualNode, List<Answer<ProducerEpoch>>> attempts = new LinkedHashMap<>();
+        for (int millis = 0;
+                attempts.values().stream().flatMap(List::stream).noneMatch(one -> one.isThere() && !one.isRefused());
+                millis += 3) {
+            assertTrue(millis < 60_000, "no coordinator has answered");
+            for (VirtualNode node : cluster.running()) {
+                Answer<ProducerEpoch> answer = new Answer<>();
+                attempts.computeIfAbsent(node, first -> new ArrayList<>()).add(answer);
+                node.api()
+                        .transactions()
+                        .orRefuse(
+                                answer::take, api -> api.init(writer.name, "", 60_000, Optional.empty(), answer::take));
+            }
+            cluster.run(3);
+        }
+        cluster.await(
+                "all answers",
+                () -> attempts.values().stream().flatMap(List::stream).allMatch(Answer::isThere));
+
+        for (List<Answer<ProducerEpoch>> atOneNode : attempts.values()) {
+            var epochs = atOneNode.stream()
+                    .filter(one -> !one.isRefused())
+                    .map(one -> one.value().epoch())
+                    .toList();
+            assertEquals(epochs.stream().sorted().toList(), epochs);
+        }
     }
 
     @Test

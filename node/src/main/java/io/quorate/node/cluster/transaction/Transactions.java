@@ -38,7 +38,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -57,6 +59,12 @@ public final class Transactions implements TransactionApi {
     private final CoordinatorRuntime<TransactionCoordinator> runtime;
     private final CoordinatorQuestions coordinators;
     private final RoomForIds room;
+
+    /**
+     * The newest unanswered request that takes each name. A client repeats one that waits long for its coordinator. If the
+     * older request went on after the newer one, it would fence its own producer.
+     */
+    private final Map<String, Object> newestInits = new TreeMap<>();
 
     /** @param address where clients reach this node */
     public Transactions(
@@ -123,17 +131,26 @@ public final class Transactions implements TransactionApi {
         TransactionCommand.Init.Builder init =
                 TransactionCommand.Init.newBuilder().setUser(user).setTimeoutMs(timeoutMillis);
         current.map(TransactionRules::stored).ifPresent(init::setCurrent);
-        serve(
+        Object request = new Object();
+        newestInits.put(name, request);
+        this.<ProducerEpoch>serve(
                 TransactionRefusals.checkName(name).or(() -> TransactionRefusals.checkTimeout(timeoutMillis)),
                 0,
-                answer,
+                result -> {
+                    newestInits.remove(name, request);
+                    answer.accept(result);
+                },
                 done -> runtime.find(
                         name,
                         Optional::empty,
-                        found -> found.orRefuse(
-                                done,
-                                coordinator -> coordinator.init(
-                                        name, init.build(), result -> room.afterInit(name, result, done)))));
+                        found -> found.orRefuse(done, coordinator -> {
+                            if (request.equals(newestInits.get(name))) {
+                                coordinator.init(name, init.build(), result -> room.afterInit(name, result, done));
+                            } else {
+                                done.accept(Attempts.later(
+                                        "a later request for this transactional id has overtaken this one"));
+                            }
+                        })));
     }
 
     @Override
