@@ -128,7 +128,7 @@ class GetVerbTest {
     void anywhere(String partitions) {
         String topic = "people" + partitions;
         run("topic create " + topic + " --compact --partitions 3");
-        for (char partition : partitions.toCharArray()) {
+        for (int partition : partitions.chars().map(digit -> digit - '0').toArray()) {
             cli().withInput("in " + partition + "\n").run("append", topic + "/" + partition, "--key", "ann");
             assertEquals("in " + partition + "\n", run("get " + topic + " ann").out());
         }

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A program that restores a table reads until its position is the end offset, whatever the last offsets contain. */
 @Tag("kafka-clients")
 @DisplayName("Each client of Kafka, with each isolation,")
+@SuppressWarnings("EnumOrdinal") // The order of the endings numbers the partitions.
 class EndOfLogTest {
     private static final String COMMITTED = "read_committed";
     private static final String UNCOMMITTED = "read_uncommitted";
@@ -110,6 +111,7 @@ class EndOfLogTest {
                 send(open, ending -> "z");
             });
             assertAllArrive(true);
+            drivers.values().forEach(Driver::finish);
         } finally {
             drivers.values().forEach(Driver::close);
         }
