@@ -56,7 +56,7 @@ async function consume() {
 
 async function follower(isolation, topics, report) {
   const isolationLevel = FetchIsolationLevels[isolation.toUpperCase()];
-  const consumer = new Consumer({ ...connection, groupId: options.group + isolation, isolationLevel, maxWaitTime: 500 });
+  const consumer = new Consumer({ ...connection, groupId: options.group + isolation, isolationLevel, maxWaitTime: 500, connectTimeout: 30000 });
   const stream = await consumer.consume({ topics, mode: 'earliest', autocommit: false });
   stream.on('data', ({ topic, partition, offset }) => report(topic, partition, 'has', offset));
   stream.on('fetch', () => stream.offsetsToFetch.forEach((offset, key) => report(...key.split(':'), 'at', offset)));

@@ -52,7 +52,10 @@ def consume():
 
 
 def follow():
-    consumer = KafkaConsumer(*OPTIONS["topics"].split(","), **connection(), auto_offset_reset="earliest")
+    # By default it gives up if its first answer takes 2 s, and all other clients start at the same time.
+    consumer = KafkaConsumer(
+        *OPTIONS["topics"].split(","), **connection(), auto_offset_reset="earliest", api_version_auto_timeout_ms=30000
+    )
     ended = end_of_input()
     while not ended.is_set():
         for place, batch in consumer.poll(200).items():
