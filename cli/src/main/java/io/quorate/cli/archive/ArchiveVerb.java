@@ -24,6 +24,7 @@ public final class ArchiveVerb extends Verb {
         archive.addSubcommand(new ListVerb(context));
         archive.addSubcommand(new VerifyVerb(context));
         archive.addSubcommand(new RestoreVerb(context));
+        archive.addSubcommand(new RehearseVerb(context));
         return archive;
     }
 

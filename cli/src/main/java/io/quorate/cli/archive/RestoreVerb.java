@@ -136,7 +136,7 @@ final class RestoreVerb extends Verb {
         }
     }
 
-    private static RestoreRequest.Time timeOf(String text) {
+    static RestoreRequest.Time timeOf(String text) {
         try {
             Instant time =
                     Moment.parse(text, Instant.now(), ZoneId.systemDefault()).instant();

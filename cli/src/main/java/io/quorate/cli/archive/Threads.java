@@ -16,6 +16,16 @@ final class Threads implements RestorePoint.Workers {
     /** Each holds a few pieces of 4 MiB. */
     private static final int THREADS = 16;
 
+    private final int threads;
+
+    Threads() {
+        this(THREADS);
+    }
+
+    Threads(int threads) {
+        this.threads = threads;
+    }
+
     @Override
     public <T> void forEach(List<T> all, Consumer<T> work) {
         Queue<T> left = new ConcurrentLinkedQueue<>(all);
@@ -30,7 +40,7 @@ final class Threads implements RestorePoint.Workers {
                 left.clear();
             }
         };
-        CompletableFuture.allOf(IntStream.range(0, Math.min(THREADS, all.size()))
+        CompletableFuture.allOf(IntStream.range(0, Math.min(threads, all.size()))
                         .mapToObj(number -> CompletableFuture.runAsync(
                                 worker, task -> new Thread(task, "quorate-archive-" + number).start()))
                         .toArray(CompletableFuture[]::new))

@@ -31,10 +31,12 @@ import io.quorate.node.protocol.rpc.security.NamespaceGrpcService;
 import io.quorate.node.protocol.rpc.security.SecurityGrpcService;
 import io.quorate.node.protocol.rpc.transaction.TransactionGrpcService;
 import io.quorate.node.protocol.tls.NodeTls;
+import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.seam.FileRoom;
 import io.quorate.node.seam.IssuerCalls;
+import io.quorate.node.server.archive.Buckets;
 import io.quorate.node.server.archive.NodeArchive;
 import io.quorate.node.server.issuers.HttpsIssuerCalls;
 import io.quorate.node.server.metrics.NodeMetrics;
@@ -289,7 +291,7 @@ public final class QuorateServer implements AutoCloseable {
                 .map(config -> new NodeArchive(
                         config,
                         "quorate-" + settings.nodeId() + "-",
-                        bucket -> metrics.map(all -> all.counted(bucket)).orElse(bucket),
+                        counted(Buckets.open(config, System.getenv())),
                         this::fail));
         tracing = options.configuration()
                 .flatMap(TracesConfig::of)
@@ -353,6 +355,10 @@ public final class QuorateServer implements AutoCloseable {
                 peerPort(),
                 loop.transport(),
                 ioLoops.isPresent() ? " on " + options.ioLoops() + " I/O loops" : "");
+    }
+
+    private Bucket counted(Bucket bucket) {
+        return metrics.map(all -> all.counted(bucket)).orElse(bucket);
     }
 
     /** Sockets and TLS fall back to Java code if theirs does not load, and say so in the log. */

@@ -270,6 +270,11 @@ public final class ClusterRestore {
         return point.millis() == point.folder().untilMillis() ? point.partitionsWithMore() : 0;
     }
 
+    /** The offset after the last restored record of a partition. */
+    public long nextOffsetOf(long groupId) {
+        return holdings.of(groupId).cut().nextOffset();
+    }
+
     public boolean isFork() {
         return !order.getClusterId().equals(order.getSourceClusterId());
     }

@@ -4,6 +4,7 @@ package io.quorate.node.replication.compaction;
 import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.bucket.ReadOnlyBucket;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.disk.Turns;
 import io.quorate.node.replication.sweep.PackLimits;
@@ -72,6 +73,12 @@ public final class Compactor {
     /** Call it before the first step, if the node has an archive. */
     public void tierInto(Archive given) {
         archive = Optional.of(given);
+    }
+
+    /** The node of a rehearsal neither fetches nor rewrites packs, so its disk need not hold the whole cluster. */
+    boolean onlyReads() {
+        return archive.filter(found -> found.setup().bucket() instanceof ReadOnlyBucket)
+                .isPresent();
     }
 
     Turns turnsOf(Tiers.Lane lane) {

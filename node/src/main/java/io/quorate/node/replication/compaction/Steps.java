@@ -133,7 +133,7 @@ final class Steps {
     }
 
     private void enterIfDue() {
-        if (entered == null) {
+        if (entered == null && !node.onlyReads()) {
             next().ifPresent(work -> {
                 entered = work.lane();
                 node.turnsOf(work.lane()).enter(turn);

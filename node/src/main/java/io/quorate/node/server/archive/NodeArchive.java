@@ -10,7 +10,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 
 /** The bucket of a server, and the threads that wait for it. Neither a start nor a stop waits for the bucket. */
 public final class NodeArchive implements AutoCloseable {
@@ -19,15 +18,13 @@ public final class NodeArchive implements AutoCloseable {
     private final ArchiveSetup setup;
 
     /**
-     * @param counted adds the metrics to the bucket
      * @param onUncaught receives the exception of a task
      */
-    public NodeArchive(
-            ArchiveConfig config, String threadPrefix, UnaryOperator<Bucket> counted, Consumer<Throwable> onUncaught) {
+    public NodeArchive(ArchiveConfig config, String threadPrefix, Bucket bucket, Consumer<Throwable> onUncaught) {
         this.uploads = pool(threadPrefix + "archive", ArchiveSetup.UPLOAD_THREADS);
         this.reads = pool(threadPrefix + "cold", ArchiveSetup.READ_THREADS);
         this.setup = new ArchiveSetup(
-                counted.apply(Buckets.open(config, System.getenv())),
+                bucket,
                 reporting(uploads, onUncaught),
                 reporting(reads, onUncaught),
                 config.interval().toMillis(),
