@@ -107,8 +107,8 @@ class ArchiveRehearseVerbTest {
                 byte[] incompressible = new byte[RECORD_BYTES];
                 new Random(1).nextBytes(incompressible);
                 for (int i = 0; i < 6; i++) {
-                    teller.transact(tx -> tx.send("cold", LogRecord.of(incompressible))
-                            .join());
+                    teller.transact(
+                            tx -> tx.send("cold", LogRecord.of(incompressible)).join());
                 }
                 as(server, "", "read cold --group billing -n 1");
                 oldPack = archive.resolve(awaitFullPack(
@@ -188,6 +188,12 @@ class ArchiveRehearseVerbTest {
                 "name:ledger,partitions:1,whole_partitions:1,records:1,",
                 "name:table,partitions:2,whole_partitions:2,records:3,",
                 "groups:1,offsets:1,problems:[]");
+    }
+
+    @Test
+    @DisplayName("goes past the last receipt on request, and warns of that")
+    void pastReceipt() throws IOException {
+        assertSays(0, "archive --past-receipt -o json", "result:passed", "no receipt covers the restored time");
     }
 
     @Test

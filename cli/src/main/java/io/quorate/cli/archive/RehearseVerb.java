@@ -72,6 +72,11 @@ final class RehearseVerb extends Verb {
     private @Nullable String source;
 
     @Option(
+            names = "--past-receipt",
+            description = "Rehearse a restore that also takes the records after the last receipt.")
+    private boolean isPastReceipt;
+
+    @Option(
             names = "--scratch",
             paramLabel = "DIR",
             description = "Where to make the scratch directory. Default: $TMPDIR, or else Java's temporary directory.")
@@ -137,7 +142,9 @@ final class RehearseVerb extends Verb {
                 true,
                 // A loss fails the rehearsal, which still reads all the rest.
                 new RestoreRequest.Reach(
-                        true, false, sampleBytes == Long.MAX_VALUE ? RestoreRequest.Reach.USUAL_READ_BYTES : 0));
+                        true,
+                        isPastReceipt,
+                        sampleBytes == Long.MAX_VALUE ? RestoreRequest.Reach.USUAL_READ_BYTES : 0));
         try (Scratch scratch = openScratch(config)) {
             ClusterRestore restore = bucket.with(context, opened -> restore(opened, scratch.path(), request));
             try (IsolatedNode node = new IsolatedNode(
@@ -214,6 +221,11 @@ final class RehearseVerb extends Verb {
         }
         restore.passedOver().forEach(fault -> report.warn("the archive may have later records: " + fault.getMessage()));
         restore.losses().forEach(loss -> report.problem(loss.sentence()));
+        if (restore.isPastReceipt()) {
+            report.warn(
+                    "no receipt covers the restored time, so partitions may lack records, and transactions may be torn");
+        }
+        restore.behind().forEach(partition -> report.warn(partition.label() + " is known to be behind"));
         restore.replaced().forEach(fault -> report.warn("other objects had the records of " + fault));
         long neededBytes = SPARE_BYTES
                 + restore.topics().stream()
