@@ -162,7 +162,7 @@ final class StoreLife {
         } finally {
             disk.heal();
         }
-        throw new AssertionError("a failed force is not reported");
+        throw new Violation(StoreProperty.FORCED_IS_RECOVERED, "a failed force is not reported");
     }
 
     private LogStore openAfterCrash() {

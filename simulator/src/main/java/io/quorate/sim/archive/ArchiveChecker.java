@@ -55,6 +55,7 @@ import java.util.function.LongSupplier;
 /** Owns the bucket of a run. It watches each change, and now and then works out a restore from the objects. */
 public final class ArchiveChecker implements SimulatedBucket.Watcher {
     private static final int LOOK_MILLIS = 700;
+    private static final int AIMS_PER_LOOK = 4;
 
     /** The time of a node runs at most this far ahead of the clocks, and that of a receipt ahead of the truth. */
     private static final int EARLY_MILLIS = 250;
@@ -374,9 +375,10 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         check(life, drawTime(life));
         aimedTimes.entrySet().stream()
                 .filter(aim -> aim.getValue() && aim.getKey() >= keptFromMillis && life.covers(aim.getKey()))
-                .findFirst()
                 .filter(aim -> areClocksRight.getAsBoolean())
-                .ifPresent(aim -> {
+                .limit(AIMS_PER_LOOK)
+                .toList()
+                .forEach(aim -> {
                     aim.setValue(false);
                     check(life, OptionalLong.of(aim.getKey()));
                 });

@@ -10,6 +10,7 @@ import io.quorate.raft.Prng;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.machine.SimulatedNode;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.workload.Clients;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +57,8 @@ final class BucketRot {
         this.clients = clients;
         this.prng = prng;
         this.isTiered = isTiered;
+        clients.sightings().drew(Trait.ROTTING_BUCKET, rots);
+        clients.sightings().drew(Trait.TIERING, isTiered);
         if (rots) {
             objectsLeft = 1 + prng.nextInt(OBJECTS_MAX);
             bucket.expectRot(PASS_MILLIS, this::onNewObject);

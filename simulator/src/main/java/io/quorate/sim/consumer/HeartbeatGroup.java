@@ -51,6 +51,9 @@ public final class HeartbeatGroup implements Workload.Addition {
 
     private final int mishapOneIn;
 
+    /** Whether a member starts only once another has partitions, which that one must then give up. */
+    private final boolean joinsInTurn;
+
     /** The latest member of each place. */
     private final Map<Integer, HeartbeatMember> places = new TreeMap<>();
 
@@ -71,6 +74,7 @@ public final class HeartbeatGroup implements Workload.Addition {
         this.size = 2 + prng.nextInt(MEMBERS_MAX - 1);
         this.staticPlaces = prng.nextInt(2) == 0 ? 0 : 1 + prng.nextInt(size);
         this.mishapOneIn = 2 + prng.nextInt(6);
+        this.joinsInTurn = prng.nextInt(4) > 0;
     }
 
     /** Looks after one place, and schedules the next look. */
@@ -107,7 +111,11 @@ public final class HeartbeatGroup implements Workload.Addition {
     private void start(int place) {
         String topic = workload.topics().get(0);
         boolean isStatic = place < staticPlaces;
-        if (partitions().isEmpty()) {
+        boolean waits = joinsInTurn
+                && !calm
+                && !running.isEmpty()
+                && running.stream().allMatch(member -> member.held().isEmpty());
+        if (partitions().isEmpty() || waits) {
             return;
         }
         boolean byPattern = prng.nextInt(3) == 0;

@@ -250,7 +250,10 @@ final class HeartbeatMember {
         if (!told.equals(target)) {
             target = told;
             reconciling = true;
-            reconciledNanos = Math.max(reconciledNanos, now() + 1_000_000L * prng.nextInt(WORK_MILLIS_MAX));
+            // Several heartbeats without a report must pass before a coordinator could give a partition away too early.
+            int workMillis = prng.nextInt(WORK_MILLIS_MAX)
+                    + (calm || told.containsAll(held()) ? 0 : prng.nextInt(WORK_MILLIS_MAX));
+            reconciledNanos = Math.max(reconciledNanos, now() + 1_000_000L * workMillis);
         }
         lease.renew(now(), sentNanos + LEASE_NANOS);
         group.owners().onRenewed(lease);

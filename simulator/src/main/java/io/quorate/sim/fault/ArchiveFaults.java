@@ -2,10 +2,12 @@
 package io.quorate.sim.fault;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.Fault.Kind;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /** The plots in which the bucket is away, so that work piles up. */
 final class ArchiveFaults {
@@ -15,6 +17,8 @@ final class ArchiveFaults {
     private static final int ELECTION_MILLIS = 900;
     private static final int DEPOSED_MILLIS = 4_000;
     private static final int BATCHES = 40;
+    private static final int ELECTIONS_MAX = 4;
+    private static final int WRITE_MILLIS = 150;
     private static final int LOW_MILLIS = 2_500;
 
     /** Between the two watermarks of a disk, so that appends go on. */
@@ -29,29 +33,55 @@ final class ArchiveFaults {
     }
 
     void depose() {
-        plot.after(FIRST_MILLIS, () -> {
-            plot.inject(Kind.NO_BUCKET, BACKLOG_MILLIS + ELECTION_MILLIS);
-            plot.inject(Kind.WRITE, BATCHES);
-            plot.after(BACKLOG_MILLIS, this::deposeLeader);
-        });
+        plot.after(
+                FIRST_MILLIS,
+                () -> uniteLeaders(ELECTIONS_MAX, () -> {
+                    // A leader that commits nothing soon gives way. With a backlog, it hardly gets to vouch before.
+                    if (plot.prng().nextInt(2) == 0) {
+                        plot.inject(Kind.NO_BUCKET, BACKLOG_MILLIS + ELECTION_MILLIS);
+                    }
+                    plot.inject(Kind.WRITE, BATCHES);
+                    plot.after(BACKLOG_MILLIS, this::deposeLeader);
+                }));
     }
 
     /** The registry's leader asks its own node about a group, for as long as that believes to lead it. */
     private void deposeLeader() {
-        nodes.stream()
+        Optional<SimulatedNode> leader = nodes.stream()
                 .filter(SimulatedNode::leadsPartition)
-                .max(Comparator.comparing(
-                        node -> node.api().orElseThrow().view().metadata().role() == ClusterView.ReplicaRole.LEADER))
-                .ifPresentOrElse(
-                        node -> {
-                            plot.inject(
-                                    Kind.ECHO,
-                                    node.id().value(),
-                                    node.leading().findFirst().orElseThrow().groupId(),
-                                    DEPOSED_MILLIS);
-                            plot.after(ELECTION_MILLIS, () -> plot.inject(Kind.WRITE, 1));
-                        },
-                        () -> plot.after(LOOK_AGAIN_MILLIS, this::deposeLeader));
+                .max(Comparator.comparing(ArchiveFaults::leadsRegistry));
+        if (leader.isEmpty()) {
+            plot.after(LOOK_AGAIN_MILLIS, this::deposeLeader);
+            return;
+        }
+        plot.inject(
+                Kind.ECHO,
+                leader.get().id().value(),
+                leader.get().leading().findFirst().orElseThrow().groupId(),
+                DEPOSED_MILLIS);
+        // A receipt must cover one of the writes that the deposed leader lacks.
+        for (int millis = WRITE_MILLIS; millis <= ELECTION_MILLIS; millis += WRITE_MILLIS) {
+            plot.after(millis, () -> plot.inject(Kind.WRITE, 1));
+        }
+    }
+
+    /** Forces elections in the registry until its leader's node leads a partition too. */
+    private void uniteLeaders(int attempts, Runnable then) {
+        Optional<SimulatedNode> leader =
+                nodes.stream().filter(ArchiveFaults::leadsRegistry).findFirst();
+        if (attempts == 0 || leader.filter(SimulatedNode::leadsPartition).isPresent()) {
+            then.run();
+        } else {
+            leader.ifPresent(node ->
+                    plot.inject(Kind.ECHO, node.id().value(), GroupName.METADATA.groupId(), ELECTION_MILLIS / 2));
+            plot.after(ELECTION_MILLIS / 2 + LOOK_AGAIN_MILLIS, () -> uniteLeaders(attempts - 1, then));
+        }
+    }
+
+    private static boolean leadsRegistry(SimulatedNode node) {
+        return node.api()
+                .filter(api -> api.view().metadata().role() == ClusterView.ReplicaRole.LEADER)
+                .isPresent();
     }
 
     void leaveGap() {

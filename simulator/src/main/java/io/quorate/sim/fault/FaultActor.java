@@ -81,6 +81,11 @@ public final class FaultActor {
                     afterCrash[node.id().value()] = afterCrashOf(fault);
                     node.disk().losePowerAfter(fault.intOf("operations"));
                 });
+            case SNAPSHOT_CRASH ->
+                whenUp(fault, node -> {
+                    afterCrash[node.id().value()] = afterCrashOf(fault);
+                    node.disk().losePowerAfterSnapshot(fault.longOf("group"), fault.longOf("index"));
+                });
             case STOP -> whenUp(fault, node -> stop(node, afterCrashOf(fault)));
             case PAUSE -> whenUp(fault, node -> pause(node, fault.longOf("for")));
             case SLOW_LOOP -> whenUp(fault, node -> slowLoop(node, fault, new Prng(fault.longOf("where"))));

@@ -2,17 +2,21 @@
 package io.quorate.sim.fault;
 
 import io.quorate.raft.Prng;
+import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.scenario.Fault;
 import io.quorate.sim.scenario.Fault.Kind;
 import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.scenario.SimulationOptions.DiskOptions;
 import io.quorate.sim.scenario.SimulationOptions.FaultOptions;
+import io.quorate.sim.scenario.Trait;
+import io.quorate.sim.time.NodeClock;
 import io.quorate.sim.time.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * Decides which faults happen and when. It follows a script, or draws each kind of fault at its own rate. In some runs
@@ -67,6 +71,7 @@ public final class FaultInjector {
     private static final int ABSENCE_AT_ONE_BASE_IN = 3;
     private static final int ABSENCE_MILLIS = 4_000;
     private static final int SWITCH_CUT_MILLIS = 2_000;
+    private static final int SKEW_MILLIS = 180;
 
     private final VirtualTime time;
     private final int nodes;
@@ -173,6 +178,20 @@ public final class FaultInjector {
         this.swapMillis = nodes > 1 && lossPrng.nextInt(SWAP_IN_ONE_RUN_OF) == 0
                 ? LOSS_MILLIS_MIN + lossPrng.nextInt(LOSS_MILLIS_MAX - LOSS_MILLIS_MIN)
                 : 0;
+    }
+
+    /** Reports the traits of the random faults, and of the clocks as they start. */
+    public void report(Sightings sightings, List<NodeClock> clocks) {
+        sightings.drew(Trait.LOST_DISKS, lossMillis > 0 && !plot.isAlone());
+        sightings.drew(Trait.FLIPPED_FRAMES, flipMillis > 0 && !plot.isAlone());
+        sightings.drew(
+                Trait.RIGHT_CLOCKS,
+                clockMillis == 0 && !plot.setsClocks() && clocks.stream().allMatch(NodeClock::isRight));
+        long[] times =
+                clocks.stream().mapToLong(NodeClock::currentTimeMillis).sorted().toArray();
+        sightings.drew(
+                Trait.SKEWED_CLOCKS,
+                IntStream.range(1, times.length).allMatch(at -> times[at] - times[at - 1] >= SKEW_MILLIS));
     }
 
     /** @param script the faults to inject; empty for random faults */
@@ -399,9 +418,9 @@ public final class FaultInjector {
     }
 
     /** A snapshot is about to replace a log. The plot may cut the power during that. */
-    public void onReplacement(int node) {
+    public void onReplacement(int node, long groupId, long lastIndex) {
         if (active && !scripted) {
-            plot.onReplacement(this, node);
+            plot.onReplacement(this, node, groupId, lastIndex);
         }
     }
 
@@ -452,6 +471,9 @@ public final class FaultInjector {
      * or it rots, or the power fails as the old files go.
      */
     public void onBase(int node, long groupId) {
+        if (active && !scripted) {
+            plot.onBase(this, node, groupId);
+        }
         if (drawsFaults() && wantsAbsence && basePrng.nextInt(ABSENCE_AT_ONE_BASE_IN) == 0) {
             wantsAbsence = false;
             schedule(fault(Kind.CRASH, node, ABSENCE_MILLIS, -1));

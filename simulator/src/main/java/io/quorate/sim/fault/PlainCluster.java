@@ -184,7 +184,7 @@ public final class PlainCluster {
         public void onTruncation(int node) {}
 
         @Override
-        public void onReplacement(int node) {}
+        public void onReplacement(int node, long groupId, long lastIndex) {}
 
         @Override
         public void onElection(int node) {}

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.fault;
 
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Prng;
+import io.quorate.sim.check.BaseChecker;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.Fault;
 import io.quorate.sim.scenario.Fault.Kind;
@@ -10,6 +12,8 @@ import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.time.VirtualTime;
 import io.quorate.sim.workload.Clients;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -31,6 +35,13 @@ public final class PlotFaults {
     private static final int DOWN_MILLIS_MAX = 300;
     private static final int PAST_LEASE_MILLIS = 7_000;
 
+    /** Even the smallest batches then fill several segments, each of which ends with a snapshot. */
+    private static final int SEGMENTS_OF_BATCHES = 150;
+
+    private static final int SNAPSHOT_MILLIS = 500;
+    private static final int SLOW_FLUSH_MILLIS = 40;
+    private static final int RESTART_MILLIS = 1_200;
+
     private final VirtualTime time;
     private final Plot plot;
     private final SimulationOptions options;
@@ -39,6 +50,9 @@ public final class PlotFaults {
     private final Clients clients;
     private final BooleanSupplier grown;
     private final Prng prng;
+
+    /** That of the last base that was to rot. Its node finds that base again when it starts. */
+    private long rottenFloor;
 
     /**
      * @param nodes all machines, in service or not
@@ -70,7 +84,8 @@ public final class PlotFaults {
         }
         PlotContext context = new PlotContext(time, options, nodes.size(), leaders, prng, injector);
         switch (plot) {
-            case NONE -> {}
+            case NONE, NEWEST_BASE_ROTS -> {}
+            case LOST_ANSWERS -> after(FIRST_MILLIS, () -> restartAll(context, false));
             case OLDER_DISK -> new BackupFaults(context).older();
             case EARLIER_CLUSTER -> new BackupFaults(context).earlier();
             case LARGE_MESSAGES_LOST -> new ProgressFaults(context).narrowPaths();
@@ -131,6 +146,48 @@ public final class PlotFaults {
         }
     }
 
+    /** The slow disks give retries the time to reach a leader that has not applied its log yet. */
+    private void restartAll(PlotContext context, boolean fillsSegments) {
+        if (!context.injector().isActive()) {
+            return;
+        }
+        context.inject(Kind.WRITE, fillsSegments ? SEGMENTS_OF_BATCHES : 1);
+        after(SNAPSHOT_MILLIS, () -> {
+            context.inject(Kind.SLOW_DISKS, SLOW_FLUSH_MILLIS, RESTART_MILLIS, 0);
+            nodes.forEach(node -> context.inject(Kind.CRASH, node.id().value(), prng.nextInt(LOOK_AGAIN_MILLIS), -1));
+            after(RESTART_MILLIS, () -> restartAll(context, true));
+        });
+    }
+
+    /** A replica has taken a base. If the others have earlier ones, it may rot before they can copy it. */
+    void onBase(FaultInjector injector, int node, long groupId) {
+        if (plot != Plot.NEWEST_BASE_ROTS) {
+            return;
+        }
+        BaseChecker bases = clients.checker().oracle(groupId).bases();
+        Map<Boolean, Long> floors = new TreeMap<>();
+        clients.checker()
+                .replicas(groupId)
+                .forEach(member -> floors.merge(
+                        MemberId.node(member).value() == node,
+                        bases.heldBy(member).floor(),
+                        Math::max));
+        long own = floors.getOrDefault(true, 0L);
+        long others = floors.getOrDefault(false, 0L);
+        if (others > 0 && own > Math.max(others, rottenFloor)) {
+            rottenFloor = own;
+            after(
+                    0,
+                    () -> injector.inject(Fault.of(
+                            time.nowNanos(),
+                            Kind.ROT_BASE,
+                            node,
+                            groupId,
+                            prng.nextLong(),
+                            prng.nextInt(DOWN_MILLIS_MAX))));
+        }
+    }
+
     /** Always picks from the same minority of nodes, so that the other clocks stay right. */
     private void setClock(FaultInjector injector, int first, int wrong) {
         int node = 1 + (first + prng.nextInt(wrong)) % options.nodes();
@@ -153,8 +210,15 @@ public final class PlotFaults {
     }
 
     /** A snapshot is about to replace a log. For a stranded leader, the power usually fails during that. */
-    void onReplacement(FaultInjector injector, int node) {
-        if (plot == Plot.STRANDED_LEADER && prng.nextInt(4) > 0) {
+    void onReplacement(FaultInjector injector, int node, long groupId, long lastIndex) {
+        if (plot != Plot.STRANDED_LEADER || prng.nextInt(4) == 0) {
+            return;
+        }
+        if (prng.nextInt(2) == 0) {
+            // For two or three operations, the disk has the snapshot beside the log that it contradicts.
+            injector.inject(Fault.of(
+                    time.nowNanos(), Kind.SNAPSHOT_CRASH, node, groupId, lastIndex, prng.nextInt(DOWN_MILLIS_MAX), -1));
+        } else {
             injector.inject(Fault.of(
                     time.nowNanos(),
                     Kind.DISK_CRASH,

@@ -30,6 +30,8 @@ final class ProgressFaults {
     /** Time for the checker to notice a leader that stays. */
     private static final int HANGS_LONGER_MILLIS = 1_000;
 
+    private static final int SHARED_HANG_MILLIS = 1_000;
+
     private final PlotContext context;
     private final SimulationOptions options;
     private final Prng prng;
@@ -59,7 +61,14 @@ final class ProgressFaults {
     }
 
     void hangDisks() {
-        context.after(FIRST_MILLIS, this::hang);
+        context.after(FIRST_MILLIS, this::hangAll);
+    }
+
+    /** No leader may give up meanwhile, since no other disk is better. */
+    private void hangAll() {
+        context.inject(Kind.HANG, 0, SHARED_HANG_MILLIS);
+        context.inject(Kind.WRITE, 1);
+        context.after(SHARED_HANG_MILLIS + CALM_MILLIS_MAX, this::hang);
     }
 
     /** The batch makes sure that the disk has work. A node cannot notice the hang of an idle disk. */

@@ -26,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -178,6 +179,7 @@ public final class MachineDisk {
             JournalImage.rot(current, prng);
         }
         current.heal();
+        current.beforeEachChange(() -> {});
         forceFails = false;
         current = current.reopen();
     }
@@ -185,6 +187,16 @@ public final class MachineDisk {
     /** Makes the power fail after the given number of further disk operations. */
     public void losePowerAfter(int operations) {
         current.crashAfter(1 + operations);
+    }
+
+    /** Makes the power fail in the first disk operation of this process after that snapshot is durable. */
+    public void losePowerAfterSnapshot(long groupId, long lastIndex) {
+        Path file = DATA_DIRECTORY.resolve(String.format(Locale.ROOT, "groups/%d/%020d.snapshot", groupId, lastIndex));
+        current.beforeEachChange(() -> {
+            if (!current.durableVersion(file).isEmpty()) {
+                losePowerAfter(0);
+            }
+        });
     }
 
     /** Makes every force fail until the process ends. */
@@ -345,6 +357,7 @@ public final class MachineDisk {
 
     /** Cancels a scheduled power failure and frees the disk's space. */
     public void makeReliable() {
+        current.beforeEachChange(() -> {});
         current.crashAfter(Long.MAX_VALUE / 2);
         free();
     }

@@ -161,7 +161,11 @@ final class NodeObserver implements ReplicaObserver {
             world.moments().onTruncation(id.value());
         }
         if (persist.replacement().isPresent()) {
-            world.moments().onReplacement(id.value());
+            world.moments()
+                    .onReplacement(
+                            id.value(),
+                            groupId,
+                            persist.replacement().get().last().index());
         }
     }
 

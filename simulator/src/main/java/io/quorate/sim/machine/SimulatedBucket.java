@@ -12,6 +12,7 @@ import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.Prng;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.coverage.Sightings;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.time.Timeline;
 import io.quorate.sim.time.VirtualExecutor;
 import io.quorate.sim.time.VirtualPool;
@@ -108,6 +109,9 @@ public final class SimulatedBucket {
         longPermille = pick(0, 5, 20);
         failedPermille = pick(0, 20, 100);
         passMillis = pick(20_000, 200_000, Integer.MAX_VALUE);
+        sightings.drew(
+                Trait.FAST_BUCKET,
+                intervalMillis < 400 && latencyMicrosMax <= 10_000 && longPermille + failedPermille == 0);
     }
 
     private int pick(int... choices) {

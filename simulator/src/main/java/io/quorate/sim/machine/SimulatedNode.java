@@ -118,7 +118,7 @@ public final class SimulatedNode {
         void onTruncation(int node);
 
         /** The node is about to replace a log with a snapshot. */
-        void onReplacement(int node);
+        void onReplacement(int node, long groupId, long lastIndex);
 
         /** The node has become leader of a group. */
         void onElection(int node);

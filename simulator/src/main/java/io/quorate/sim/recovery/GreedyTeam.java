@@ -17,6 +17,7 @@ import io.quorate.node.cluster.coordinator.state.Usage.Capacity;
 import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryId;
@@ -81,6 +82,10 @@ public final class GreedyTeam {
 
     private final Set<Limit> refused = EnumSet.noneOf(Limit.class);
     private final Map<List<Long>, Payload> snapshots = new LinkedHashMap<>();
+
+    /** Changed counts make the nodes report their bytes too. So some runs only append while they approach that limit. */
+    private final boolean fillsQuietly;
+
     private long names;
     /** When the greedy team began. */
     private long beganMillis;
@@ -97,6 +102,7 @@ public final class GreedyTeam {
                 3,
                 false,
                 new Timeline(false));
+        fillsQuietly = seed % 2 == 0;
         limits.put(Limit.STORED_BYTES, MAX_BYTES);
         limits.put(Limit.REPLICAS, 5L + prng.nextInt(8));
         limits.put(Limit.USERS, 1L + prng.nextInt(20));
@@ -150,8 +156,13 @@ public final class GreedyTeam {
         beganMillis = cluster.time.nowMillis();
         cluster.await("the limit of bytes", () -> {
             work(4);
-            return refused.contains(Limit.STORED_BYTES);
+            return refused.contains(Limit.STORED_BYTES) || (fillsQuietly && storedBytes() > MAX_BYTES / 2);
         });
+        for (int steps = 0; !refused.contains(Limit.STORED_BYTES) && steps < MAX_BYTES / BATCH_BYTES; steps++) {
+            take(Limit.STORED_BYTES);
+            take(Limit.STORED_BYTES);
+            cluster.pass(UncheckedCluster.STEP_MILLIS);
+        }
         work(20);
         long overshoot = storedBytes() - MAX_BYTES;
         Violation.require(
@@ -169,7 +180,11 @@ public final class GreedyTeam {
         Figures figures = new Figures(overshoot, served);
 
         for (int crashes = 0; crashes < 3; crashes++) {
-            UncheckedNode node = cluster.any(cluster.nodes);
+            // The registry's next leader has no figures at first.
+            UncheckedNode node = cluster.leaderOf(GroupName.METADATA.groupId())
+                    .filter(leader -> !cluster.oneIn(3))
+                    .map(leader -> cluster.nodeOf(leader.raft().self()))
+                    .orElse(cluster.any(cluster.nodes));
             node.crash();
             work(cluster.prng.nextInt(40));
             node.start();

@@ -18,12 +18,14 @@ import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.UncheckedNode;
 import io.quorate.sim.run.SimulationReport;
 import io.quorate.sim.scenario.SimulationOptions;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.time.Timeline;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -72,6 +74,10 @@ public final class OperatorRun {
     private final Optional<Teams> teams;
     private final int founders;
     private final boolean compacts;
+
+    /** For each round: how often the operator breaks the history. */
+    private final int[] breaks;
+
     private long slowestConvergenceMillis;
 
     private OperatorRun(long seed, boolean compacts, boolean transacts, boolean archives, Timeline timeline) {
@@ -93,6 +99,25 @@ public final class OperatorRun {
         cluster.nodes.forEach(node -> node.observe(new BothObservers(
                 voters, teams.map(team -> team.observerOf(node)).orElse(ReplicaObserver.NONE))));
         archive.filter(OperatorArchive::tiers).ifPresent(tiering -> commands.tierTopics());
+        breaks = IntStream.generate(() -> prng.nextInt(3))
+                .limit(cluster.oneIn(4) ? 2 : 1)
+                .toArray();
+        int ending = prng.nextInt(4);
+        cluster.sightings.drew(Trait.TWIN, archives && ending == 0);
+        cluster.sightings.drew(Trait.TOPIC_RESTORE, archives && ending == 1);
+        cluster.sightings.drew(
+                Trait.EXPIRING_OBJECTS,
+                archive.filter(bucket -> !bucket.tiers()).isPresent());
+        cluster.sightings.drew(IntStream.of(breaks).sum() == 0 ? Trait.NO_BREAK : Trait.BREAK, true);
+        cluster.sightings.drew(Trait.NAMESPACES, teams.isPresent());
+    }
+
+    /** Whether that run has all these traits. It does not run. */
+    public static boolean has(long seed, boolean compacts, boolean transacts, boolean archives, Set<Trait> traits) {
+        return traits.stream()
+                .allMatch(
+                        new OperatorRun(seed, compacts, transacts, archives, new Timeline(false)).cluster.sightings
+                                ::has);
     }
 
     /** Whether a soak runs this seed with the operator. It does so with one in three. */
@@ -125,7 +150,7 @@ public final class OperatorRun {
         return new Prng(seed ^ ARCHIVE_SALT).nextInt(ARCHIVE_IN_ONE_RUN_OF) == 0;
     }
 
-    private static boolean drawsCompaction(long seed) {
+    public static boolean drawsCompaction(long seed) {
         return new Prng(seed ^ COMPACTION_SALT).nextInt(COMPACTION_IN_ONE_RUN_OF) == 0;
     }
 
@@ -154,9 +179,9 @@ public final class OperatorRun {
     private SimulationReport run(long seed) {
         try {
             found();
-            for (int rounds = cluster.oneIn(4) ? 2 : 1; rounds > 0; rounds--) {
+            for (int breaksOfRound : breaks) {
                 troubles();
-                for (int breaks = cluster.prng.nextInt(3); breaks > 0; breaks--) {
+                for (int left = breaksOfRound; left > 0; left--) {
                     breakHistory();
                 }
                 makeWhole();
@@ -178,10 +203,10 @@ public final class OperatorRun {
     }
 
     private void useArchive(OperatorArchive bucket) {
-        int use = cluster.prng.nextInt(4);
-        if (use == 0) {
+        if (cluster.sightings.has(Trait.TWIN)) {
             bucket.runTwin();
-        } else if (use == 1 && !clients.present().isEmpty()) {
+        } else if (cluster.sightings.has(Trait.TOPIC_RESTORE)
+                && !clients.present().isEmpty()) {
             teams.ifPresent(Teams::liftLimits);
             bucket.restoreTopic(cluster.any(clients.present()));
         } else {

@@ -36,6 +36,7 @@ import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Reduction;
 import io.quorate.sim.scenario.Scenario;
 import io.quorate.sim.scenario.SimulationOptions;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.table.CompactedTopic;
 import io.quorate.sim.time.Timeline;
 import io.quorate.sim.time.TraceHash;
@@ -51,6 +52,7 @@ import io.quorate.sim.workload.Workload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
@@ -112,25 +114,41 @@ public final class Simulation {
     private final Optional<TransactionClients> transactions;
     private final Optional<ArchivedRun> archive;
     private final Convergence convergence;
+    private final Prng idlePrng;
     private long events;
+
+    /** The options of a scenario, and the generators that have drawn them. Their actors go on with those. */
+    private static final class Draws {
+        final Prng prng;
+        final Prng plot;
+        final Prng table;
+        final Prng transactions;
+        final Prng archive;
+        final SimulationOptions options;
+
+        Draws(Scenario scenario) {
+            prng = new Prng(scenario.seed());
+            plot = new Prng(scenario.seed() ^ PLOT_SALT);
+            table = new Prng(scenario.seed() ^ TABLE_SALT);
+            transactions = new Prng(scenario.seed() ^ TRANSACTION_SALT);
+            archive = new Prng(scenario.seed() ^ ARCHIVE_SALT);
+            SimulationOptions drawn =
+                    scenario.plot().shape(SimulationOptions.draw(prng.split(), scenario.allReductions()), plot.split());
+            if (scenario.hasCompaction()) {
+                options = drawn.compacting(table);
+            } else {
+                SimulationOptions shaped =
+                        scenario.hasTransactions() ? drawn.transacting(transactions, scenario.reductions()) : drawn;
+                options = scenario.hasArchive() ? shaped.archiving(archive) : shaped;
+            }
+        }
+    }
 
     private Simulation(Scenario scenario, Timeline timeline) {
         this.scenario = scenario;
-        Prng prng = new Prng(scenario.seed());
-        Prng plotPrng = new Prng(scenario.seed() ^ PLOT_SALT);
-        Prng tablePrng = new Prng(scenario.seed() ^ TABLE_SALT);
-        SimulationOptions drawn =
-                scenario.plot().shape(SimulationOptions.draw(prng.split(), scenario.allReductions()), plotPrng.split());
-        Prng transactionPrng = new Prng(scenario.seed() ^ TRANSACTION_SALT);
-        Prng archivePrng = new Prng(scenario.seed() ^ ARCHIVE_SALT);
-        if (scenario.hasCompaction()) {
-            options = drawn.compacting(tablePrng);
-        } else if (scenario.hasArchive()) {
-            options = (scenario.hasTransactions() ? drawn.transacting(transactionPrng, scenario.reductions()) : drawn)
-                    .archiving(archivePrng);
-        } else {
-            options = scenario.hasTransactions() ? drawn.transacting(transactionPrng, scenario.reductions()) : drawn;
-        }
+        Draws draws = new Draws(scenario);
+        options = draws.options;
+        Prng prng = draws.prng;
         Prng sampling = prng.split();
         NodeDisks disks = new NodeDisks(nodes);
         checker = new ClusterChecker(disks, () -> sampling.nextInt(DISK_CHECK_ONE_IN) == 0);
@@ -174,6 +192,9 @@ public final class Simulation {
         }
         Clients clients =
                 new Clients(time, nodes, checker, verdict, sightings, options.workload(), options.retentionMillis());
+        if (scenario.plot() == Plot.LOST_ANSWERS) {
+            clients.loseAnswers();
+        }
         TrueTime trueTime = new TrueTime(time, nodes, options);
         checker.whenTrimmed(trueTime::onTrimmed);
         workload = new Workload(options, clients, trueTime, prng.split());
@@ -198,27 +219,28 @@ public final class Simulation {
             workload.add(new ClassicGroup(workload, clients, kafkaPrng));
         } else if (consumers.isPresent()) {
             workload.add(new HeartbeatGroup(workload, clients, kafkaPrng));
+            sightings.drew(Trait.HEARTBEAT_GROUP, true);
         }
         users = closed
                 ? Optional.of(new ClosedCluster(nodes, workload, clients, new Prng(scenario.seed() ^ USER_SALT)))
                 : Optional.empty();
         users.ifPresent(workload::add);
         archive = scenario.hasArchive()
-                ? Optional.of(new ArchivedRun(scenario, options, nodes, workload, clients, timeline, archivePrng))
+                ? Optional.of(new ArchivedRun(scenario, options, nodes, workload, clients, timeline, draws.archive))
                 : Optional.empty();
         archive.ifPresent(workload::add);
         table = scenario.hasCompaction()
-                ? Optional.of(new CompactedTopic(nodes, clients, trueTime, tablePrng, this::onSettingChange))
+                ? Optional.of(new CompactedTopic(nodes, clients, trueTime, draws.table, this::onSettingChange))
                 : Optional.empty();
         table.ifPresent(workload::giveFirstTopicTo);
         transactions = scenario.hasTransactions()
                 ? Optional.of(new TransactionClients(
-                        nodes, workload, clients, consumers.isEmpty(), scenario.plot(), transactionPrng))
+                        nodes, workload, clients, consumers.isEmpty(), scenario.plot(), draws.transactions))
                 : Optional.empty();
         transactions.ifPresent(workload::add);
         if (scenario.hasTransactions() && !scenario.reductions().contains(Reduction.NO_LATE_MESSAGES)) {
             // Ends and the answers of coordinators are few, so the usual faults would rarely let one overtake another.
-            network.delayExchanges(LATE_EXCHANGE_PERMILLE * transactionPrng.nextInt(3));
+            network.delayExchanges(LATE_EXCHANGE_PERMILLE * draws.transactions.nextInt(3));
         }
         Prng lingerPrng = new Prng(scenario.seed() ^ LINGER_SALT);
         if (lingerPrng.nextInt(LINGERERS_IN_ONE_RUN_OF) == 0
@@ -230,10 +252,11 @@ public final class Simulation {
                 && scenario.plot() == Plot.NONE
                 && !scenario.reductions().contains(Reduction.NO_RACES)) {
             workload.letWritersRace(racePrng);
+            sightings.drew(Trait.RACING_WRITERS, true);
         }
         DiskReplacement diskReplacement = new DiskReplacement(
                 time, nodes, checker, clients, sightings, timeline, new Prng(scenario.seed() ^ DISK_REPLACEMENT_SALT));
-        Flood flood = new Flood(workload.partitions(), clients, plotPrng.split());
+        Flood flood = new Flood(workload.partitions(), clients, draws.plot.split());
         Backups backups = new Backups(
                 time,
                 nodes,
@@ -257,7 +280,7 @@ public final class Simulation {
                 new Prng(scenario.seed() ^ LOSS_SALT),
                 new Prng(scenario.seed() ^ CLOCK_SALT),
                 new Prng(scenario.seed() ^ STALL_SALT),
-                tablePrng.split(),
+                draws.table.split(),
                 new PlotFaults(
                         time,
                         scenario.plot(),
@@ -266,8 +289,21 @@ public final class Simulation {
                         clients,
                         this::leadersOfPartitions,
                         () -> growth.filter(Growth::isGrown).isPresent(),
-                        plotPrng.split()));
+                        draws.plot.split()));
         convergence = new Convergence(time, nodes, workload, checker, checker.disks(), this::runUntil);
+        idlePrng = new Prng(~scenario.seed());
+        sightings.drew(Trait.IDLE_NODE_LOSS, idlePrng.nextInt(IDLE_LOSS_ONE_IN) == 0);
+        faults.report(sightings, nodes.stream().map(SimulatedNode::clock).toList());
+    }
+
+    /** Whether the scenario has all these traits. It does not run. */
+    public static boolean has(Scenario scenario, Set<Trait> traits) {
+        SimulationOptions options = new Draws(scenario).options;
+        // The actors cost much more than the options.
+        return traits.stream().allMatch(trait -> trait.isDrawnByActor() || trait.isIn(options))
+                && traits.stream()
+                        .filter(Trait::isDrawnByActor)
+                        .allMatch(new Simulation(scenario, new Timeline(false)).sightings::has);
     }
 
     /**
@@ -295,6 +331,15 @@ public final class Simulation {
             throw new SimulationFailure(
                     scenario, simulation.time.nowNanos(), simulation.options, simulation.faults.injected(), first);
         }
+    }
+
+    /** Runs only the beginning of a scenario, without its faults, and tells whether a partition has a leader then. */
+    public static boolean leadsPartitionAt(Scenario scenario, int millis) {
+        Simulation simulation = new Simulation(scenario, new Timeline(false));
+        simulation.nodes.forEach(SimulatedNode::start);
+        simulation.workload.start();
+        simulation.runUntil(millis * 1_000_000L);
+        return !simulation.leadersOfPartitions().isEmpty();
     }
 
     private SimulationReport run() {
@@ -346,8 +391,7 @@ public final class Simulation {
     }
 
     private void loseNodeWhileIdle() {
-        Prng lossPrng = new Prng(~scenario.seed());
-        if (lossPrng.nextInt(IDLE_LOSS_ONE_IN) == 0) {
+        if (sightings.has(Trait.IDLE_NODE_LOSS)) {
             long idleTicks =
                     options.raft().quiesceAfterTicks() + 4L * options.raft().electionTimeoutTicks();
             new IdleNodeLoss(
@@ -357,7 +401,7 @@ public final class Simulation {
                             sightings,
                             this::runUntil,
                             idleTicks * options.tickMillis() * 1_000_000L)
-                    .lose(lossPrng);
+                    .lose(idlePrng);
             workload.checkAgain();
             convergence.await();
         }
@@ -409,8 +453,8 @@ public final class Simulation {
         }
 
         @Override
-        public void onReplacement(int node) {
-            faults.onReplacement(node);
+        public void onReplacement(int node, long groupId, long lastIndex) {
+            faults.onReplacement(node, groupId, lastIndex);
         }
 
         @Override

@@ -31,6 +31,8 @@ public record Fault(long atNanos, Kind kind, List<Long> arguments) {
         CRASH("node", "down", "recovery"),
         /** A machine loses power in the middle of its disk's work, after {@code operations} more disk operations. */
         DISK_CRASH("node", "operations", "down", "recovery"),
+        /** A machine loses power as soon as the group's snapshot that ends at {@code index} is durable. */
+        SNAPSHOT_CRASH("node", "group", "index", "down", "recovery"),
         /** An operator stops a node. */
         STOP("node", "down", "recovery"),
         PAUSE("node", "for"),

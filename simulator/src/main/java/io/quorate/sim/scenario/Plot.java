@@ -35,7 +35,7 @@ public enum Plot {
      * of the first day, and often out of reach of the other nodes.
      */
     GROWN_CLUSTER(25),
-    /** The disk of a leader hangs for longer than it may lead with it, while its followers are healthy. */
+    /** The disk of a leader hangs for longer than it may lead with it, while its followers are healthy. Before that, all disks hang. */
     STALLED_LEADER(15),
     /**
      * The cluster has users with quotas, whose rules and tokens are revoked. One node is cut off or paused for longer than
@@ -57,7 +57,11 @@ public enum Plot {
     /** A leader is deposed and does not learn of it. Then the bucket returns, and it has a backlog to archive. */
     DEPOSED_ARCHIVER(10),
     /** All disks are low while the bucket is away, so that trims delete entries which are not archived. */
-    GAP_IN_ARCHIVE(10);
+    GAP_IN_ARCHIVE(10),
+    /** No acknowledgement reaches a producer, so it retries while snapshots cover its batches and all nodes restart. */
+    LOST_ANSWERS(10),
+    /** A leader's new base rots before another replica has copied it. The next leader has a lower floor. */
+    NEWEST_BASE_ROTS(10);
 
     /** Plots need at least this many replicas, so that a majority survives the loss of one. */
     public static final int REPLICAS_MIN = 3;
@@ -85,7 +89,8 @@ public enum Plot {
             case LARGE_MESSAGES_LOST, SLOW_VOTES, STALLED_LEADER -> drawn.calm().trimmingSoon();
             case SHARED_DAMAGE -> drawn.calm();
             case CLOSED_CLUSTER -> (prng.nextInt(3) == 0 ? drawn.calm() : drawn).outlastingLeases();
-            case DEPOSED_COORDINATOR, LATE_OFFSETS -> drawn.electingSoon(false);
+            case LOST_ANSWERS -> drawn.electingSoon(false).keepingForAnHour();
+            case DEPOSED_COORDINATOR, LATE_OFFSETS, NEWEST_BASE_ROTS -> drawn.electingSoon(false);
             case LAGGING_COORDINATOR -> drawn.electingSoon(true);
             case DEPOSED_ARCHIVER -> drawn.electingSoon(false).outlastingLeases();
             case GAP_IN_ARCHIVE -> drawn.electingSoon(false).trimmingSoon();
@@ -98,6 +103,8 @@ public enum Plot {
     public boolean fits(SimulationOptions options) {
         return this == GROWN_CLUSTER
                 || this == CLOSED_CLUSTER
+                || this == LOST_ANSWERS
+                || this == NEWEST_BASE_ROTS
                 || needsTransactions()
                 || needsArchive()
                 || options.replicationFactor() >= REPLICAS_MIN;

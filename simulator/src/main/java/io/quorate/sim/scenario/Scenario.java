@@ -60,6 +60,7 @@ public record Scenario(
         faults = faults.map(List::copyOf);
         hasTransactions |= plot.needsTransactions();
         hasArchive |= plot.needsArchive();
+        hasCompaction |= plot == Plot.NEWEST_BASE_ROTS;
     }
 
     /** A scenario without a plot, consumer groups, compaction, transactions and archive. */
@@ -160,7 +161,9 @@ public record Scenario(
     public Set<Reduction> allReductions() {
         return hasConsumerGroups || hasTransactions || plot == Plot.CLOSED_CLUSTER
                 ? with(Reduction.ONE_TOPIC).with(Reduction.ONE_PRODUCER).with(Reduction.NO_READERS).reductions
-                : hasCompaction || hasArchive ? with(Reduction.ONE_TOPIC).reductions : reductions;
+                : hasCompaction || hasArchive || plot == Plot.LOST_ANSWERS
+                        ? with(Reduction.ONE_TOPIC).reductions
+                        : reductions;
     }
 
     public Scenario withFaults(List<Fault> scripted) {

@@ -6,6 +6,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.raft.Prng;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.machine.SimulatedNode;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.SimulatedPartition;
 import io.quorate.sim.workload.TrueTime;
@@ -52,7 +53,8 @@ public final class CompactedTopic implements Workload.FirstTopic {
         deleteRetentionMillis = pick(0L, 0L, 100L, 100L, 500L, HOUR_MILLIS);
         // While compaction is off, tiering makes packs without an index of keys.
         boolean beginsOn = prng.nextInt(5) > (nodes.get(0).bucket().isPresent() ? 2 : 0);
-        setting = new CompactionSwitch(beginsOn, !beginsOn || prng.nextInt(4) == 0, clients, prng.split(), beforeOff);
+        boolean switches = !beginsOn || prng.nextInt(4) == 0;
+        setting = new CompactionSwitch(beginsOn, switches, clients, prng.split(), beforeOff);
         settings = clients.topicSettings()
                 .with(TopicSetting.CLEANUP_POLICY, pick("compact", "compact", "compact,delete"))
                 .with(TopicSetting.COMPACTION, beginsOn ? "on" : "off")
@@ -62,6 +64,9 @@ public final class CompactedTopic implements Workload.FirstTopic {
                 .with(TopicSetting.MAX_COMPACTION_LAG_MS, maxLagMillis)
                 .with(TopicSetting.DELETE_RETENTION_MS, deleteRetentionMillis)
                 .with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, pick(0.0, 0.1, 0.5, 0.95));
+        clients.sightings().drew(Trait.COMPACTION_SWITCHED, switches);
+        clients.sightings().drew(Trait.LASTING_TOMBSTONES, deleteRetentionMillis == HOUR_MILLIS);
+        clients.sightings().drew(Trait.EAGER_COMPACTION, beginsOn && minLagMillis == 0 && maxLagMillis < 1_000);
     }
 
     @SafeVarargs
@@ -125,7 +130,10 @@ public final class CompactedTopic implements Workload.FirstTopic {
     @Override
     public List<String> unfinished() {
         // A wrong clock may keep the records young that the leader must pack again.
-        if (!hasDroppedLag && minLagMillis > 0 && !outlastsTheRun(minLagMillis) && !areAllClocksRight()
+        if (!hasDroppedLag
+                && minLagMillis > 0
+                && !outlastsTheRun(minLagMillis)
+                && !areAllClocksRight()
                 && disks.values().stream().anyMatch(BaseDisks::hasLostNewestBase)) {
             hasDroppedLag = true;
             setting.dropLag();

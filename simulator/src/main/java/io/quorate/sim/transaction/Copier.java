@@ -2,6 +2,7 @@
 package io.quorate.sim.transaction;
 
 import io.quorate.raft.Prng;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.SimulatedReader;
 import java.util.List;
@@ -74,15 +75,18 @@ final class Copier {
         Consumer<Boolean> end = isStaged -> end(isStaged && prng.nextInt(ABORTS_ONE_IN) > 0, input, next);
         producer.write(List.of(group.drawOutput()), isWritten -> {
             if (isWritten) {
-                pause(() -> input.stage(next, producer, isStaged -> pause(() -> end.accept(isStaged))));
+                int sleepsOneIn = clients.sightings().has(Trait.SLEEPY_COPIERS) ? 2 : SLEEPS_ONE_IN;
+                pause(
+                        SLEEPS_ONE_IN,
+                        () -> input.stage(next, producer, isStaged -> pause(sleepsOneIn, () -> end.accept(isStaged))));
             } else {
                 end.accept(false);
             }
         });
     }
 
-    private void pause(Runnable then) {
-        if (prng.nextInt(SLEEPS_ONE_IN) == 0) {
+    private void pause(int sleepsOneIn, Runnable then) {
+        if (prng.nextInt(sleepsOneIn) == 0) {
             member.end(prng.nextInt(4) > 0);
             clients.after(prng.nextInt(SLEEP_MILLIS_MAX), "copier-sleep", then);
         } else {

@@ -11,6 +11,7 @@ import io.quorate.raft.Prng;
 import io.quorate.sim.check.SentTransaction;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.SimulatedPartition;
 import io.quorate.sim.workload.Workload;
@@ -53,6 +54,8 @@ final class Copiers {
         this.clients = shared.clients();
         this.prng = prng;
         this.speaksKafka = prng.nextInt(2) == 0 || shared.mishaps().aimsAtElections();
+        clients.sightings().drew(speaksKafka ? Trait.KAFKA_COPIERS : Trait.OWN_COPIERS, true);
+        clients.sightings().drew(Trait.SLEEPY_COPIERS, prng.nextInt(4) == 0);
     }
 
     void start() {

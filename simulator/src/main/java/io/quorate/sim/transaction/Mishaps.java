@@ -2,6 +2,7 @@
 package io.quorate.sim.transaction;
 
 import io.quorate.raft.Prng;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.workload.ClientPort;
 import io.quorate.sim.workload.Clients;
 import java.util.List;
@@ -23,6 +24,7 @@ final class Mishaps {
         this.clients = clients;
         this.prng = prng;
         this.percent = prng.nextInt(4) * 10;
+        clients.sightings().drew(Trait.PUNCTUAL_TRANSACTIONS, percent == 0);
     }
 
     void end() {

@@ -14,6 +14,7 @@ import io.quorate.node.door.access.Actions;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.raft.Prng;
 import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.workload.ClientPort;
 import io.quorate.sim.workload.Clients;
 import java.util.List;
@@ -41,6 +42,20 @@ class Administrator {
         WITHOUT_RIGHTS
     }
 
+    /** The ways in which a user loses its access, or must not lose it. */
+    enum Way {
+        WRITE_RULE,
+        READ_RULE,
+        DENIAL,
+        DISABLING,
+        TOKEN,
+        ROLE,
+        EXPIRY,
+        WITHDRAWAL,
+        ROTATION,
+        OUTAGE
+    }
+
     private static final int REVOKES_AFTER_MILLIS_MAX = 2_000;
     private static final int SHORT_REVOCATION_MILLIS_MAX = 1_000;
 
@@ -55,6 +70,7 @@ class Administrator {
     final Clients clients;
     final AuditChecker audit;
     final Prng prng;
+    private Way next;
     private String tokenId = "";
     private int changes;
     private int leader;
@@ -71,6 +87,12 @@ class Administrator {
         this.clients = clients;
         this.audit = audit;
         this.prng = prng;
+        this.next = drawWay();
+        clients.sightings().drew(Trait.REVOKED_TOKEN, next == Way.TOKEN);
+        clients.sightings().drew(Trait.LOST_ROLE, next == Way.ROLE);
+        clients.sightings().drew(Trait.EXPIRED_TOKEN, next == Way.EXPIRY);
+        clients.sightings().drew(Trait.WITHDRAWN_KEY, next == Way.WITHDRAWAL);
+        clients.sightings().drew(Trait.ISSUER_OUTAGE, next == Way.OUTAGE);
     }
 
     /** One iteration, since nobody guesses here. */
@@ -169,30 +191,48 @@ class Administrator {
                 return;
             }
             if (setUp) {
-                revoke();
+                revoke(next);
+                next = drawWay();
             } else {
                 revokeSoon();
             }
         });
     }
 
-    void revoke() {
-        int ways =
+    private Way drawWay() {
+        List<Way> ways =
                 switch (role) {
-                    case WITH_TOKEN -> 6;
-                    case WITH_CERTIFICATE -> 4;
-                    default -> 3;
+                    case WITH_TOKEN ->
+                        List.of(Way.WRITE_RULE, Way.READ_RULE, Way.DENIAL, Way.DISABLING, Way.TOKEN, Way.TOKEN);
+                    case WITH_CERTIFICATE -> List.of(Way.WRITE_RULE, Way.READ_RULE, Way.DENIAL, Way.DISABLING);
+                    case WITH_ISSUER ->
+                        List.of(
+                                Way.WRITE_RULE,
+                                Way.READ_RULE,
+                                Way.DISABLING,
+                                Way.ROLE,
+                                Way.EXPIRY,
+                                Way.WITHDRAWAL,
+                                Way.WITHDRAWAL,
+                                Way.ROTATION,
+                                Way.OUTAGE);
+                    case WITH_PASSWORD, WITHOUT_RIGHTS -> List.of(Way.WRITE_RULE, Way.READ_RULE, Way.DENIAL);
                 };
-        switch (prng.nextInt(ways)) {
-            case 0 -> removeRule(Operation.WRITE);
-            case 1 -> removeRule(Operation.READ);
-            case 2 -> deny();
-            case 3 -> disable();
-            default -> revokeToken();
+        return ways.get(prng.nextInt(ways.size()));
+    }
+
+    void revoke(Way way) {
+        switch (way) {
+            case WRITE_RULE -> removeRule(Operation.WRITE);
+            case READ_RULE -> removeRule(Operation.READ);
+            case DENIAL -> deny();
+            case DISABLING -> disable();
+            case TOKEN -> revokeToken();
+            default -> throw new IllegalArgumentException(way + " needs an issuer");
         }
     }
 
-    void removeRule(Operation operation) {
+    private void removeRule(Operation operation) {
         List<Rule> rules = List.of(rule(operation, false));
         suspend(
                 user.rule(operation),
@@ -212,7 +252,7 @@ class Administrator {
                 new AccessChange.RemoveRules(rules));
     }
 
-    void disable() {
+    private void disable() {
         Action alter = Actions.alterUser(principal());
         suspend(user.standing(), alter, enabling(false), alter, enabling(true));
     }

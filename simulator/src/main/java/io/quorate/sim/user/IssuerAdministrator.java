@@ -4,7 +4,6 @@ package io.quorate.sim.user;
 import io.quorate.internal.v1.IssuerCommand;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.security.AccessChange;
-import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.issuer.Issuer;
 import io.quorate.node.door.access.Actions;
@@ -82,32 +81,31 @@ final class IssuerAdministrator extends Administrator implements IssuerCalls {
     }
 
     @Override
-    void revoke() {
-        switch (prng.nextInt(9)) {
-            case 0 -> removeRule(prng.nextInt(2) == 0 ? Operation.WRITE : Operation.READ);
-            case 1 -> disable();
-            case 2 -> {
+    void revoke(Way way) {
+        switch (way) {
+            case ROLE -> {
                 issue(IssuedToken.FOREVER, new Validity(), "staff");
                 giveBackLater(this::giveBack);
             }
-            case 3 ->
+            case EXPIRY ->
                 look(Security::timeMillis, now -> {
                     issue((now + SHORT_LIFE_MILLIS) / 1_000 * 1_000, granted(), "staff", "clerk");
                     giveBackLater(this::giveBack);
                 });
-            case 4, 6, 7 -> withdrawKeys();
-            case 5 -> {
+            case WITHDRAWAL -> withdrawKeys();
+            case ROTATION -> {
                 // Only the token tells the nodes of this key.
                 issuer.rotate();
                 giveBack();
             }
-            default -> {
+            case OUTAGE -> {
                 issuer.down = true;
                 fetchNow(() -> clients.after(prng.nextInt(OUTAGE_MILLIS_MAX), "issuer", () -> {
                     issuer.down = false;
                     onGivenBack();
                 }));
             }
+            default -> super.revoke(way);
         }
     }
 

@@ -34,6 +34,7 @@ public final class Clients {
     private final int retentionMillis;
     private Credentials credentials = Credentials.NONE;
     private long idleFromMillis = Long.MAX_VALUE;
+    private boolean losesAnswers;
 
     public Clients(
             VirtualTime time,
@@ -87,7 +88,17 @@ public final class Clients {
         return time.nowMillis() < idleFromMillis;
     }
 
+    /** Until the faults end, the connection of a producer breaks before an acknowledgement arrives. */
+    public void loseAnswers() {
+        losesAnswers = true;
+    }
+
+    boolean losesAnswers() {
+        return losesAnswers;
+    }
+
     void onFaultsEnded() {
+        losesAnswers = false;
         idleFromMillis = time.nowMillis() + AFTERMATH_MILLIS;
     }
 

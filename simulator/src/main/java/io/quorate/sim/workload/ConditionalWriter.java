@@ -27,6 +27,9 @@ final class ConditionalWriter {
     private static final int BATCHES = 40;
     private static final int PAUSE_MILLIS_MAX = 600;
 
+    /** Few batches win the race, so a fault would hardly ever hit the answer to one. */
+    private static final int LOST_ANSWER_ONE_IN = 3;
+
     private final String name;
     private final SimulatedPartition partition;
     private final Clients clients;
@@ -145,7 +148,11 @@ final class ConditionalWriter {
                             log.records().get(log.recordsPosition(baseOffset)).payload());
                 }
             });
-            port.reply(() -> onDecided(this, true, baseOffset + batch.recordCount()));
+            if (!duplicate && prng.nextInt(LOST_ANSWER_ONE_IN) == 0) {
+                port.reply(() -> retry(port.nodeId()));
+            } else {
+                port.reply(() -> onDecided(this, true, baseOffset + batch.recordCount()));
+            }
         }
 
         private void sightDuplicate(Payload stored) {

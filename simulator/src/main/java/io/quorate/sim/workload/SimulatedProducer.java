@@ -253,6 +253,10 @@ final class SimulatedProducer {
         if (over != session) {
             return;
         }
+        if (clients.losesAnswers()) {
+            reconnect(over, over.port.nodeId());
+            return;
+        }
         clients.verdict()
                 .require(
                         outstanding.peek() == batch,

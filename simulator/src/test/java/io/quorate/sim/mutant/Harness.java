@@ -13,38 +13,38 @@ import java.util.Locale;
 /** The random tests that can find a mutant. They run different parts of the system and check different rules. */
 enum Harness {
     /** Whole clusters and their clients: nodes, network, disks. */
-    CLUSTER(SeedRun.class, Invariant.values()),
+    CLUSTER,
     /** Whole clusters, each with consumer groups. */
-    CONSUMERS(SeedRun.WithConsumerGroups.class, Invariant.values()),
+    CONSUMERS,
     /** Whole clusters, each with a compacted topic. */
-    COMPACTION(SeedRun.WithCompaction.class, Invariant.values()),
+    COMPACTION,
     /** Whole clusters, each with transactions. */
-    TRANSACTIONS(SeedRun.WithTransactions.class, Invariant.values()),
+    TRANSACTIONS,
 
     /** Whole clusters, each with transactions on a compacted topic. */
-    COMPACTED_TRANSACTIONS(SeedRun.WithCompactedTransactions.class, Invariant.values()),
+    COMPACTED_TRANSACTIONS,
 
     /** Clusters with compacted topics and an operator, who also recovers and restores them. */
-    OPERATOR(SeedRun.WithOperator.class, Invariant.values()),
+    OPERATOR,
     /** Clusters with transactions and that operator. */
-    OPERATOR_TRANSACTIONS(SeedRun.WithOperatorAndTransactions.class, Invariant.values()),
+    OPERATOR_TRANSACTIONS,
     /** Whole clusters, each with an archive. */
-    ARCHIVE(SeedRun.WithArchive.class, Invariant.values()),
+    ARCHIVE,
     /** Whole clusters, each with an archive and a compacted topic. */
-    ARCHIVED_COMPACTION(SeedRun.WithArchivedCompaction.class, Invariant.values()),
+    ARCHIVED_COMPACTION,
     /** Whole clusters, each with an archive and transactions. */
-    ARCHIVED_TRANSACTIONS(SeedRun.WithArchivedTransactions.class, Invariant.values()),
+    ARCHIVED_TRANSACTIONS,
     /** Clusters with an archive and the operator. */
-    OPERATOR_ARCHIVE(SeedRun.WithOperatorAndArchive.class, Invariant.values()),
+    OPERATOR_ARCHIVE,
     /** Hundreds of groups that elect leaders at once, on slow disks. */
-    STORM(SeedRun.Storm.class, Invariant.values()),
+    STORM,
 
     /** More producers than a partition can remember. */
-    CROWD(SeedRun.Crowd.class, Invariant.values()),
+    CROWD,
     /** A team that takes all that it can get, beside a modest one. */
-    TEAMS(SeedRun.Teams.class, Invariant.values()),
+    TEAMS,
     /** A move to a node with a full disk. */
-    MOVE(SeedRun.Move.class, Invariant.values()),
+    MOVE,
 
     /** Only Raft cores, with disks in memory. This runs hundreds of times as many schedules in the same time. */
     CORE(RandomScheduleRun.class, ProtocolProperty.values()),
@@ -53,6 +53,10 @@ enum Harness {
 
     private final Class<?> runner;
     private final List<String> properties;
+
+    Harness() {
+        this(SeedRun.class, Invariant.values());
+    }
 
     Harness(Class<?> runner, Enum<?>[] properties) {
         this.runner = runner;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.mutant;
 
+import io.quorate.sim.scenario.Trait;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,7 +23,8 @@ import java.util.stream.Stream;
  *   title   a vote leaves before it is on disk
  *   breaks  VOTE_DURABLE_BEFORE_SENT             one of these invariants must fail; omitted for a harmless control
  *   by      core                                 the {@link Harness}; default: the whole cluster
- *   plot    STRANDED_LEADER                      the plot of all runs; default: each seed decides
+ *   plot    STRANDED_LEADER                      the plot of all runs; without it and traits, each seed decides
+ *   traits  SMALL FAST                           the hunt skips the seeds that lack a {@link Trait}
  *   note    such a log may be repaired first     a comment
  *   needs   snapshots                            instead of edits: a feature that the code lacks
  *   in      raft/src/main/java/io/quorate/raft/Voting.java
@@ -37,11 +39,20 @@ import java.util.stream.Stream;
  * @param title  describes the bug
  * @param breaks the names of the invariants that may find it
  * @param by     the harness that must find it
- * @param plot   the plot of all runs; empty: each seed decides
+ * @param plot   the plot of all runs; may be empty
+ * @param traits the names of the traits that its seeds must have
  * @param needs  a missing feature; empty if the mutant can be applied
  * @param edits  the changes to the sources
  */
-record Mutant(String id, String title, List<String> breaks, Harness by, String plot, String needs, List<Edit> edits) {
+record Mutant(
+        String id,
+        String title,
+        List<String> breaks,
+        Harness by,
+        String plot,
+        List<String> traits,
+        String needs,
+        List<Edit> edits) {
     static final Path DIRECTORY = Path.of("src", "test", "resources", "mutants");
 
     /** Sorts the catalogue first, then the extra mutants, then the controls. */
@@ -108,6 +119,7 @@ record Mutant(String id, String title, List<String> breaks, Harness by, String p
         String plot = "";
         String needs = "";
         List<String> breaks = List.of();
+        List<String> traits = List.of();
         Harness by = Harness.CLUSTER;
         List<Edit> edits = new ArrayList<>();
         Path source = Path.of("");
@@ -119,6 +131,7 @@ record Mutant(String id, String title, List<String> breaks, Harness by, String p
                 case "breaks" -> breaks = List.of(words[1].split("\\s+"));
                 case "by" -> by = Harness.valueOf(words[1].toUpperCase(Locale.ROOT));
                 case "plot" -> plot = words[1];
+                case "traits" -> traits = List.of(words[1].split("\\s+"));
                 case "in" -> source = Path.of(words[1]);
                 case "find" -> {
                     int replace = next(id, lines, at, "replace");
@@ -133,7 +146,7 @@ record Mutant(String id, String title, List<String> breaks, Harness by, String p
                 default -> throw new IllegalStateException(id + ": unknown line " + lines.get(at));
             }
         }
-        return new Mutant(id, title, breaks, by, plot, needs, edits);
+        return new Mutant(id, title, breaks, by, plot, traits, needs, edits);
     }
 
     private static int next(String id, List<String> lines, int after, String word) {

@@ -3,6 +3,8 @@ package io.quorate.sim.mutant;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -45,9 +47,6 @@ class MutantTableTest {
     private static final int CONTROL_SEEDS = Integer.getInteger("mutants.control-seeds", 100);
     private static final boolean REMEMBERS = Boolean.getBoolean("mutants.remember");
 
-    /** The distance between the first seeds of two hunts. */
-    private static final long SEEDS_APART = 1_000_000;
-
     /** By harness: the most seeds that a hunt has needed so far, divided by its factor. */
     private final Map<Harness, Integer> worst = new ConcurrentHashMap<>();
 
@@ -85,9 +84,15 @@ class MutantTableTest {
     }
 
     private void report(Mutant mutant) {
-        long start = System.nanoTime();
+        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        long start = threads.getCurrentThreadCpuTime();
         String outcome = mutant.isApplicable() ? hunt(mutant) : "not applicable yet: needs " + mutant.needs();
-        System.out.printf(Locale.ROOT, "%s: %s, %d s%n", mutant, outcome, (System.nanoTime() - start) / 1_000_000_000);
+        System.out.printf(
+                Locale.ROOT,
+                "%s: %s, %d s of processor time%n",
+                mutant,
+                outcome,
+                (threads.getCurrentThreadCpuTime() - start) / 1_000_000_000);
     }
 
     private String hunt(Mutant mutant) {
@@ -98,8 +103,9 @@ class MutantTableTest {
         }
         StringJoiner outcomes = new StringJoiner("; ");
         for (int number = 0; number < HUNTS; number++) {
-            MutantHunt.Outcome outcome =
-                    number == 0 ? hunt.run(FIRST_SEED, SEEDS) : hunt.search(FIRST_SEED + number * SEEDS_APART, SEEDS);
+            MutantHunt.Outcome outcome = number == 0
+                    ? hunt.run(FIRST_SEED, SEEDS)
+                    : hunt.search(FIRST_SEED + number * MutantHunt.CANDIDATES, SEEDS);
             outcomes.add(judge(mutant, outcome));
             if (!outcome.isFound()) {
                 break;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.scenario.Reduction;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.soak.MinimiserRun;
 import java.util.Arrays;
 import java.util.List;
@@ -138,6 +139,7 @@ class MutantTest {
     Stream<DynamicTest> everyMutantApplies() {
         return Mutant.all().stream()
                 .map(mutant -> DynamicTest.dynamicTest(mutant.toString(), () -> {
+                    mutant.traits().forEach(Trait::valueOf);
                     Map<?, String> sources = MutantCompiler.sourcesOf(mutant);
                     assertEquals(mutant.isApplicable(), !sources.isEmpty());
                     assertTrue(

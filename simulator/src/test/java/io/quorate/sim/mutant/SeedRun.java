@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.mutant;
 
-import io.quorate.sim.PlotRun;
 import io.quorate.sim.fault.ElectionStorm;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.recovery.GreedyTeam;
@@ -12,181 +11,87 @@ import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
 import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Scenario;
+import io.quorate.sim.scenario.Trait;
 import io.quorate.sim.time.Timeline;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 
-/** Runs one seed in a mutant's class loader. The result is text, because the caller cannot use those classes. */
-public final class SeedRun implements LongFunction<String> {
-    private final String plot;
+/** Picks and runs seeds in a mutant's class loader. It takes and returns text, because the caller cannot use those classes. */
+public final class SeedRun implements LongFunction<String>, LongPredicate {
+    private static final int STORM_GROUPS = 600;
 
-    /** Lets each seed draw its plot. */
-    public SeedRun() {
-        this("");
+    private final Harness harness;
+    private final Plot plot;
+    private final boolean drawsAll;
+    private final Set<Trait> traits = EnumSet.noneOf(Trait.class);
+
+    private record Run(Predicate<Set<Trait>> has, Runnable start) {
+        static Run of(Scenario scenario) {
+            return new Run(
+                    traits -> Simulation.has(scenario, traits), () -> Simulation.run(scenario, new Timeline(false)));
+        }
+
+        static Run ofOperator(long seed, boolean compacts, boolean transacts, boolean archives) {
+            return new Run(
+                    traits -> OperatorRun.has(seed, compacts, transacts, archives, traits),
+                    () -> OperatorRun.run(seed, compacts, transacts, archives, new Timeline(false)));
+        }
     }
 
-    /** @param plot the name of the plot of all runs; empty: each seed decides */
-    public SeedRun(String plot) {
-        this.plot = plot;
+    /** The arguments are those of a {@link Mutant}. */
+    public SeedRun(String harness, String plot, List<String> traits) {
+        this.harness = Harness.valueOf(harness);
+        this.plot = plot.isEmpty() ? Plot.NONE : Plot.valueOf(plot);
+        this.drawsAll = plot.isEmpty() && traits.isEmpty();
+        traits.forEach(name -> this.traits.add(Trait.valueOf(name)));
     }
 
-    /** Returns the name of the broken invariant, the exception if the simulator failed, or "" if the run passed. */
+    /** Whether the seed has the traits. */
+    @Override
+    public boolean test(long seed) {
+        return traits.isEmpty() || runOf(seed).has().test(traits);
+    }
+
+    /** Returns the broken invariant with a colon and details, the exception if the simulator failed, or "" if the run passed. */
     @Override
     public String apply(long seed) {
-        return outcomeOf(() -> PlotRun.run(seed, plot));
-    }
-
-    /** Gives every seed consumer groups. */
-    public static final class WithConsumerGroups implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(() -> Simulation.run(Scenario.ofSeed(seed).withConsumerGroups(true), new Timeline(false)));
-        }
-    }
-
-    /** Gives every seed a compacted topic. */
-    public static final class WithCompaction implements LongFunction<String> {
-        private final Plot plot;
-
-        public WithCompaction() {
-            this(Plot.NONE.name());
-        }
-
-        public WithCompaction(String plot) {
-            this.plot = Plot.valueOf(plot);
-        }
-
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(
-                    () -> Simulation.run(Scenario.ofSeed(seed, plot).withCompaction(true), new Timeline(false)));
-        }
-    }
-
-    /** Gives every seed transactions. */
-    public static final class WithTransactions implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(
-                    () -> Simulation.run(Scenario.ofSeed(seed, Plot.NONE).withTransactions(true), new Timeline(false)));
-        }
-    }
-
-    /** Gives every seed transactions on a compacted topic. */
-    public static final class WithCompactedTransactions implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            Scenario compacted = Scenario.ofSeed(seed, Plot.NONE).withCompaction(true);
-            return outcomeOf(() -> Simulation.run(compacted.withTransactions(true), new Timeline(false)));
-        }
-    }
-
-    /** Gives every seed an archive. */
-    public static final class WithArchive implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(() -> Simulation.run(archived(seed), new Timeline(false)));
-        }
-    }
-
-    /** Gives every seed an archive and a compacted topic. */
-    public static final class WithArchivedCompaction implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(() -> Simulation.run(archived(seed).withCompaction(true), new Timeline(false)));
-        }
-    }
-
-    /** Gives every seed an archive and transactions. */
-    public static final class WithArchivedTransactions implements LongFunction<String> {
-        private final Plot plot;
-
-        public WithArchivedTransactions() {
-            this(Plot.NONE.name());
-        }
-
-        public WithArchivedTransactions(String plot) {
-            this.plot = Plot.valueOf(plot);
-        }
-
-        @Override
-        public String apply(long seed) {
-            Scenario archived = Scenario.ofSeed(seed, plot).withArchive(true);
-            return outcomeOf(() -> Simulation.run(archived.withTransactions(true), new Timeline(false)));
-        }
-    }
-
-    private static Scenario archived(long seed) {
-        return Scenario.ofSeed(seed, Plot.NONE).withArchive(true);
-    }
-
-    /** Runs an {@link OperatorRun} with an archive. */
-    public static final class WithOperatorAndArchive implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(() -> OperatorRun.run(seed, false, false, true, new Timeline(false)));
-        }
-    }
-
-    /** Runs an {@link OperatorRun} with compacted topics. */
-    public static final class WithOperator implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(() -> OperatorRun.run(seed, true, false, false, new Timeline(false)));
-        }
-    }
-
-    /** Runs an {@link OperatorRun} with transactions. */
-    public static final class WithOperatorAndTransactions implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(() -> OperatorRun.runWithTransactions(seed, new Timeline(false)));
-        }
-    }
-
-    /** Runs an {@link ElectionStorm}. */
-    public static final class Storm implements LongFunction<String> {
-        private static final int GROUPS = 600;
-
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(() -> ElectionStorm.run(seed, GROUPS));
-        }
-    }
-
-    /** Runs a {@link ProducerCrowd}. */
-    public static final class Crowd implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(() -> ProducerCrowd.run(seed));
-        }
-    }
-
-    /** Runs a {@link GreedyTeam}. */
-    public static final class Teams implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(() -> GreedyTeam.run(seed));
-        }
-    }
-
-    /** Runs a {@link MoveToSickNode}. */
-    public static final class Move implements LongFunction<String> {
-        @Override
-        public String apply(long seed) {
-            return outcomeOf(() -> MoveToSickNode.run(seed));
-        }
-    }
-
-    private static String outcomeOf(Runnable run) {
         try {
-            run.run();
+            runOf(seed).start().run();
             return "";
         } catch (SimulationFailure failure) {
-            return failure.invariant().name();
+            return failure.detail();
         } catch (Violation violation) {
-            return violation.invariant().name();
+            return String.valueOf(violation.getMessage());
         } catch (RuntimeException | Error unexpected) {
             return unexpected.toString();
         }
+    }
+
+    private Run runOf(long seed) {
+        Scenario plain = Scenario.ofSeed(seed, plot);
+        Scenario drawn = drawsAll ? Scenario.ofSeed(seed) : plain;
+        return switch (harness) {
+            case CLUSTER -> Run.of(drawn);
+            case CONSUMERS -> Run.of(drawn.withConsumerGroups(true));
+            case COMPACTION -> Run.of(plain.withCompaction(true));
+            case TRANSACTIONS -> Run.of(plain.withTransactions(true));
+            case COMPACTED_TRANSACTIONS -> Run.of(plain.withCompaction(true).withTransactions(true));
+            case ARCHIVE -> Run.of(plain.withArchive(true));
+            case ARCHIVED_COMPACTION -> Run.of(plain.withArchive(true).withCompaction(true));
+            case ARCHIVED_TRANSACTIONS -> Run.of(plain.withArchive(true).withTransactions(true));
+            case OPERATOR -> Run.ofOperator(seed, true, false, false);
+            case OPERATOR_ARCHIVE -> Run.ofOperator(seed, false, false, true);
+            case OPERATOR_TRANSACTIONS ->
+                Run.ofOperator(seed, OperatorRun.drawsCompaction(seed), true, OperatorRun.drawsArchive(seed));
+            case STORM -> new Run(Set::isEmpty, () -> ElectionStorm.run(seed, STORM_GROUPS));
+            case CROWD -> new Run(Set::isEmpty, () -> ProducerCrowd.run(seed));
+            case TEAMS -> new Run(Set::isEmpty, () -> GreedyTeam.run(seed));
+            case MOVE -> new Run(Set::isEmpty, () -> MoveToSickNode.run(seed));
+            case CORE, STORE -> throw new IllegalArgumentException(harness + " has a runner of its own");
+        };
     }
 }
