@@ -2,15 +2,14 @@
 package io.quorate.sim;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.raft.Prng;
 import io.quorate.sim.coverage.RareState;
-import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.fault.FaultActor;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
+import io.quorate.sim.run.SimulationReport;
 import io.quorate.sim.scenario.Fault;
 import io.quorate.sim.scenario.Fault.Kind;
 import io.quorate.sim.scenario.Reduction;
@@ -26,8 +25,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -46,38 +43,34 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("simulation")
 class FaultScenarioTest {
     private static final int SEEDS = Integer.getInteger("scenario.seeds", 3);
+    private static final int SEEDS_MAX = 16;
     private static final int FAULTY_MILLIS = 4_000;
     /** From this time on, a topic exists and its clients are busy. */
     private static final int BUSY_MILLIS = 1_000;
 
-    private static final Pattern PARTITION_IS_LED = Pattern.compile("(\\d+)\\.\\d+ +g[1-9]\\d* BecameLeader");
     private static final Map<Long, Boolean> IS_BUSY_IN_TIME = new ConcurrentHashMap<>();
 
     private final List<Fault> script = new ArrayList<>();
-    private final Sightings sightings = new Sightings();
 
-    /** The first {@code count} seeds whose clusters have the given number of nodes. */
-    private static long[] seeds(int nodes, int count) {
+    /** Counts the seeds with so many nodes that are busy in time. In the others, a script would meet no record. */
+    private static long seed(int nodes, int number) {
         return LongStream.iterate(1, seed -> seed + 1)
                 .filter(seed -> optionsOf(seed).nodes() == nodes)
                 .filter(seed -> IS_BUSY_IN_TIME.computeIfAbsent(seed, FaultScenarioTest::isBusyInTime))
-                .limit(count)
-                .toArray();
+                .skip(number)
+                .findFirst()
+                .orElseThrow();
     }
 
-    /** Most clusters get their first topic later, and a script would meet no record. */
     private static boolean isBusyInTime(long seed) {
-        Timeline timeline = new Timeline(true);
-        Simulation.run(scenario(seed, BUSY_MILLIS, List.of()), timeline);
-        Matcher first = PARTITION_IS_LED.matcher(timeline.render(optionsOf(seed).nodes(), Integer.MAX_VALUE));
-        return first.find() && Integer.parseInt(first.group(1)) < BUSY_MILLIS;
+        return Simulation.leadsPartitionAt(scenario(seed, List.of()), BUSY_MILLIS);
     }
 
-    private static Scenario scenario(long seed, int faultyMillis, List<Fault> faults) {
+    private static Scenario scenario(long seed, List<Fault> faults) {
         return new Scenario(
                 seed,
                 Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN, Reduction.NO_RACES),
-                OptionalInt.of(faultyMillis),
+                OptionalInt.of(FAULTY_MILLIS),
                 Optional.of(faults));
     }
 
@@ -90,17 +83,18 @@ class FaultScenarioTest {
     }
 
     /** Runs the script with several seeds whose clusters have the given number of nodes. */
-    private void runOn(int nodes) {
-        script.sort(Comparator.comparingLong(Fault::atNanos));
-        for (long seed : seeds(nodes, SEEDS)) {
-            sightings.add(Simulation.run(scenario(seed, FAULTY_MILLIS, script), new Timeline(false))
-                    .sightings());
-        }
+    private void runOn(int nodes, RareState... states) {
+        Coverage.reach(List.of(states), SEEDS, SEEDS_MAX, number -> run(seed(nodes, number)));
     }
 
-    private void met(RareState state) {
-        assertTrue(
-                sightings.counts().containsKey(state), () -> state + " was not reached; the runs reached " + sightings);
+    /** The rows of a table differ only in the step at which the power fails, so they share the seeds among them. */
+    private void runRow(int row, RareState... states) {
+        Coverage.reach(List.of(states), 1, SEEDS_MAX, number -> run(seed(3, row % SEEDS + number)));
+    }
+
+    private SimulationReport run(long seed) {
+        script.sort(Comparator.comparingLong(Fault::atNanos));
+        return Simulation.run(scenario(seed, script), new Timeline(false));
     }
 
     @ParameterizedTest(name = "after {0} operations")
@@ -114,9 +108,7 @@ class FaultScenarioTest {
             at(millis + 1, Kind.DISK_CRASH, 1 + node % 3, operations, 50, -1);
         }
 
-        runOn(3);
-
-        met(RareState.NODE_CRASHED_AMID_DISK_OPERATIONS);
+        runRow(operations, RareState.NODE_CRASHED_AMID_DISK_OPERATIONS);
     }
 
     @ParameterizedTest(name = "after {0} operations")
@@ -127,10 +119,7 @@ class FaultScenarioTest {
             at(millis, Kind.DISK_CRASH, 1 + millis / 300 % 3, operations, 50, operations % 8);
         }
 
-        runOn(3);
-
-        met(RareState.NODE_CRASHED_AMID_DISK_OPERATIONS);
-        met(RareState.NODE_CRASHED_WHILE_RECOVERING);
+        runRow(operations, RareState.NODE_CRASHED_AMID_DISK_OPERATIONS, RareState.NODE_CRASHED_WHILE_RECOVERING);
     }
 
     @ParameterizedTest(name = "{0} nodes")
@@ -144,9 +133,7 @@ class FaultScenarioTest {
             }
         }
 
-        runOn(nodes);
-
-        met(RareState.ALL_NODES_DOWN);
+        runOn(nodes, RareState.ALL_NODES_DOWN);
     }
 
     @Test
@@ -156,10 +143,7 @@ class FaultScenarioTest {
             at(millis, Kind.PAUSE, 1 + millis / 450 % 3, 1_200);
         }
 
-        runOn(3);
-
-        met(RareState.NODE_PAUSED);
-        met(RareState.LEADER_CHANGED);
+        runOn(3, RareState.NODE_PAUSED, RareState.LEADER_CHANGED);
     }
 
     @ParameterizedTest(name = "{0} nodes")
@@ -174,9 +158,7 @@ class FaultScenarioTest {
             millis += 550;
         }
 
-        runOn(nodes);
-
-        met(RareState.LINK_CUT);
+        runOn(nodes, RareState.LINK_CUT);
     }
 
     @Test
@@ -191,9 +173,7 @@ class FaultScenarioTest {
             at(millis, Kind.CUT, links, millis / 120 % 2, 60);
         }
 
-        runOn(3);
-
-        met(RareState.LINK_CUT);
+        runOn(3, RareState.LINK_CUT);
     }
 
     @Test
@@ -210,9 +190,7 @@ class FaultScenarioTest {
             at(millis + 601, Kind.CRASH, target, 50, -1);
         }
 
-        runOn(3);
-
-        met(RareState.NODE_STOPPED);
+        runOn(3, RareState.NODE_STOPPED);
     }
 
     @Test
@@ -224,9 +202,7 @@ class FaultScenarioTest {
             at(millis + 300, Kind.PAUSE, 3, 80);
         }
 
-        runOn(3);
-
-        met(RareState.NODE_PAUSED);
+        runOn(3, RareState.NODE_PAUSED);
     }
 
     @ParameterizedTest(name = "after {0} operations")
@@ -244,10 +220,7 @@ class FaultScenarioTest {
             at(millis + 620, Kind.DISK_CRASH, node, operations, 20, operations % 5);
         }
 
-        runOn(3);
-
-        met(RareState.LOG_TRUNCATED);
-        met(RareState.NODE_CRASHED_AMID_DISK_OPERATIONS);
+        runRow(operations, RareState.LOG_TRUNCATED, RareState.NODE_CRASHED_AMID_DISK_OPERATIONS);
     }
 
     @Test
@@ -257,9 +230,7 @@ class FaultScenarioTest {
             at(millis, Kind.CRASH, 1 + millis / 150 % 3, 40, -1);
         }
 
-        runOn(3);
-
-        met(RareState.NODE_CRASHED);
+        runOn(3, RareState.NODE_CRASHED);
     }
 
     @Test
@@ -276,9 +247,7 @@ class FaultScenarioTest {
             at(millis, Kind.RESET_ALL, 1 + millis / 30 % 5);
         }
 
-        runOn(5);
-
-        met(RareState.DUPLICATE_ACKNOWLEDGED);
+        runOn(5, RareState.DUPLICATE_ACKNOWLEDGED);
     }
 
     @Test
@@ -288,10 +257,7 @@ class FaultScenarioTest {
             at(millis, Kind.RESET_ALL, 1 + millis / 200 % 3);
         }
 
-        runOn(3);
-
-        met(RareState.LEADER_CHANGED);
-        met(RareState.APPEND_OF_EARLIER_LEADERSHIP_ARRIVED);
+        runOn(3, RareState.LEADER_CHANGED, RareState.APPEND_OF_EARLIER_LEADERSHIP_ARRIVED);
     }
 
     @Test
@@ -301,10 +267,7 @@ class FaultScenarioTest {
             at(millis, Kind.HANG, 1 + millis / 1_000 % 3, 4_000);
         }
 
-        runOn(3);
-
-        met(RareState.DISK_STALLED);
-        met(RareState.LEADER_GAVE_UP_FOR_ITS_DISK);
+        runOn(3, RareState.DISK_STALLED, RareState.LEADER_GAVE_UP_FOR_ITS_DISK);
     }
 
     @Test
@@ -313,9 +276,7 @@ class FaultScenarioTest {
         at(BUSY_MILLIS, Kind.HANG, 0, 1_400);
         at(BUSY_MILLIS + 1_500, Kind.HANG, 0, 1_400);
 
-        runOn(3);
-
-        met(RareState.DISK_STALLED);
+        runOn(3, RareState.DISK_STALLED);
     }
 
     @Test
@@ -332,25 +293,21 @@ class FaultScenarioTest {
             at(millis + 1, Kind.CUT, links, 0, 900);
             at(millis + 950, Kind.CLOCK_RATE, node, 1_000);
         }
-        Set<Invariant> broken = EnumSet.noneOf(Invariant.class);
+        List<Invariant> broken = new ArrayList<>();
 
         LongStream.iterate(1, seed -> seed + 1)
                 .filter(seed ->
                         optionsOf(seed).nodes() == 3 && optionsOf(seed).raft().leaseTicks() > 0)
-                .limit(12)
+                .limit(3 * SEEDS_MAX)
+                .takeWhile(seed -> broken.isEmpty())
                 .forEach(seed -> {
-                    Scenario scenario = new Scenario(
-                            seed,
-                            Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN, Reduction.NO_RACES),
-                            OptionalInt.of(FAULTY_MILLIS),
-                            Optional.of(script));
                     try {
-                        Simulation.run(scenario, new Timeline(false));
+                        run(seed);
                     } catch (SimulationFailure failure) {
                         broken.add(failure.invariant());
                     }
                 });
 
-        assertEquals(EnumSet.of(Invariant.READS_SEE_ACKNOWLEDGED), broken);
+        assertEquals(List.of(Invariant.READS_SEE_ACKNOWLEDGED), broken);
     }
 }

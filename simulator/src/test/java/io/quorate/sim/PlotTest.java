@@ -2,17 +2,20 @@
 package io.quorate.sim;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.raft.Prng;
 import io.quorate.sim.coverage.RareState;
-import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.scenario.Plot;
+import io.quorate.sim.scenario.Reduction;
 import io.quorate.sim.scenario.Scenario;
+import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.time.Timeline;
 import java.util.EnumSet;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,10 +28,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Execution(ExecutionMode.CONCURRENT)
 @DisplayName("A simulated cluster with a plot")
 class PlotTest {
-    private static final int SEEDS = 4;
+    private static final int SEEDS = 2;
 
     /** A plot reaches some of its states in only a third of its seeds, and any change of code draws these anew. */
-    private static final int SEEDS_MAX = 20;
+    private static final int SEEDS_MAX = 40;
 
     /** The rare states that each plot must reach. Random faults would need many more seeds. */
     private static final Map<Plot, Set<RareState>> ARRANGED = Map.ofEntries(
@@ -59,7 +62,7 @@ class PlotTest {
                             RareState.SESSION_SLOWED_BY_QUOTA,
                             RareState.ACTION_AUDITED,
                             RareState.REFUSAL_AUDITED)),
-            Map.entry(Plot.STALLED_LEADER, EnumSet.of(RareState.LEADER_GAVE_UP_FOR_ITS_DISK)),
+            Map.entry(Plot.STALLED_LEADER, EnumSet.of(RareState.LEADER_GAVE_UP_FOR_ITS_DISK, RareState.ALL_DISKS_HUNG)),
             Map.entry(
                     Plot.STRANDED_LEADER,
                     EnumSet.of(
@@ -71,6 +74,10 @@ class PlotTest {
             Map.entry(Plot.LAGGING_COORDINATOR, EnumSet.of(RareState.TRANSACTION_OPEN_BEYOND_REGISTRY)),
             Map.entry(Plot.LATE_OFFSETS, EnumSet.of(RareState.OFFSETS_ARRIVED_AFTER_ELECTION)),
             Map.entry(Plot.DEPOSED_ARCHIVER, EnumSet.of(RareState.MANIFEST_OF_DEPOSED_LEADER)),
+            Map.entry(
+                    Plot.LOST_ANSWERS,
+                    EnumSet.of(RareState.STARTED_FROM_SNAPSHOT, RareState.DUPLICATE_ACKNOWLEDGED_BY_LATER_LEADER)),
+            Map.entry(Plot.NEWEST_BASE_ROTS, EnumSet.of(RareState.BASE_ROTTED)),
             Map.entry(Plot.GAP_IN_ARCHIVE, EnumSet.of(RareState.TIME_IN_GAP_REFUSED)));
 
     @ParameterizedTest(name = "{0}")
@@ -78,14 +85,13 @@ class PlotTest {
     @Tag("simulation")
     @DisplayName("reaches the plot's rare states and keeps every invariant")
     void meetsItsPlot(Plot plot) {
-        Set<RareState> missing = EnumSet.copyOf(ARRANGED.get(plot));
-        for (long seed = 1; seed <= (missing.isEmpty() ? SEEDS : SEEDS_MAX); seed++) {
-            Sightings sightings = Simulation.run(Scenario.ofSeed(seed, plot), new Timeline(false))
-                    .sightings();
-            missing.removeAll(sightings.counts().keySet());
-        }
+        Iterator<Scenario> fitting = LongStream.iterate(1, seed -> seed + 1)
+                .filter(seed -> plot.fits(SimulationOptions.draw(new Prng(seed).split(), Set.of())))
+                .mapToObj(seed -> Scenario.ofSeed(seed, plot).with(Reduction.ONE_TOPIC))
+                .iterator();
 
-        assertTrue(missing.isEmpty(), () -> "did not reach " + missing);
+        Coverage.reach(
+                ARRANGED.get(plot), SEEDS, SEEDS_MAX, number -> Simulation.run(fitting.next(), new Timeline(false)));
     }
 
     @Test

@@ -31,7 +31,7 @@ class SimulationReplayTest {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
     @DisplayName("is the same, event for event, when its seed is run again")
     void replays(long seed) {
-        SimulationReport first = Simulation.run(seed);
+        SimulationReport first = FirstRuns.of(seed);
         SimulationReport again = Simulation.run(seed);
 
         assertEquals(Long.toHexString(first.traceHash()), Long.toHexString(again.traceHash()));
@@ -43,7 +43,7 @@ class SimulationReplayTest {
     @DisplayName("RF-00 is the same in another JVM")
     void replaysElsewhere() throws IOException, InterruptedException {
         List<String> expected = Stream.of("11", "12", "13")
-                .map(seed -> Simulation.run(Long.decode(seed)).toString())
+                .map(seed -> FirstRuns.of(Long.decode(seed)).toString())
                 .toList();
 
         Process process = new ProcessBuilder(
@@ -82,6 +82,6 @@ class SimulationReplayTest {
     @Test
     @DisplayName("differs from the run of another seed")
     void differs() {
-        assertNotEquals(Simulation.run(1).traceHash(), Simulation.run(2).traceHash());
+        assertNotEquals(FirstRuns.of(1).traceHash(), FirstRuns.of(2).traceHash());
     }
 }

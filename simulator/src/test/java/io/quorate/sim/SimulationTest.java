@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.run.Simulation;
@@ -93,8 +91,7 @@ class SimulationTest {
         Set<RareState> neverMet = EnumSet.allOf(RareState.class);
         neverMet.removeIf(state -> seeds < state.surelyMetBy() || state.needsOperator());
         neverMet.removeAll(sightings.counts().keySet());
-        assertTrue(
-                neverMet.isEmpty(), () -> "no seed reached " + neverMet + ": the simulator does not test these states");
+        Coverage.reach(neverMet, 0, seeds, number -> FirstRuns.of(FIRST_SEED + seeds + number));
     }
 
     /** Runs the seeds with one thread per processor, since runs share nothing. Returns them in order. */
@@ -105,7 +102,7 @@ class SimulationTest {
             List<Callable<SimulationReport>> runs = new ArrayList<>();
             for (long next = FIRST_SEED; next < FIRST_SEED + seeds; next++) {
                 long seed = next;
-                runs.add(() -> Simulation.run(seed));
+                runs.add(() -> FirstRuns.of(seed));
             }
             return threads.invokeAll(runs);
         } finally {

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import io.quorate.raft.Prng;
 import io.quorate.sim.coverage.RareState;
-import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.fault.FaultActor;
 import io.quorate.sim.run.Simulation;
+import io.quorate.sim.run.SimulationReport;
 import io.quorate.sim.scenario.Fault;
 import io.quorate.sim.scenario.Fault.Kind;
 import io.quorate.sim.scenario.Reduction;
@@ -38,19 +36,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("simulation")
 @DisplayName("A simulated cluster whose logs are trimmed")
 class SnapshotScenarioTest {
+    private static final int SEEDS = 3;
+    private static final int SEEDS_MAX = 16;
     private static final int FAULTY_MILLIS = 9_000;
     private static final int BUSY_MILLIS = 1_000;
     private static final int AWAY_MILLIS = 1_500;
     private static final int ROUND_MILLIS = 2_000;
 
     private final List<Fault> script = new ArrayList<>();
-    private final Sightings sightings = new Sightings();
 
-    private static long[] seeds(int count) {
+    private static long seed(int number) {
         return LongStream.iterate(1, seed -> seed + 1)
                 .filter(SnapshotScenarioTest::trimsSoon)
-                .limit(count)
-                .toArray();
+                .skip(number)
+                .findFirst()
+                .orElseThrow();
     }
 
     private static boolean trimsSoon(long seed) {
@@ -68,25 +68,23 @@ class SnapshotScenarioTest {
         script.add(Fault.of(1_000_000L * millis, kind, arguments));
     }
 
-    private void run() {
-        run(seeds(4));
+    private void run(RareState... states) {
+        Coverage.reach(List.of(states), SEEDS, SEEDS_MAX, this::runSeed);
     }
 
-    private void run(long... seeds) {
+    /** The rows of a table share the seeds among them. The log store's SnapshotTest covers every single step. */
+    private void runRow(int row, RareState... states) {
+        Coverage.reach(List.of(states), 1, SEEDS_MAX, number -> runSeed(row % SEEDS + number));
+    }
+
+    private SimulationReport runSeed(int number) {
         script.sort(Comparator.comparingLong(Fault::atNanos));
-        for (long seed : seeds) {
-            Scenario scenario = new Scenario(
-                    seed,
-                    Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN, Reduction.NO_RACES),
-                    OptionalInt.of(FAULTY_MILLIS),
-                    Optional.of(script));
-            sightings.add(Simulation.run(scenario, new Timeline(false)).sightings());
-        }
-    }
-
-    private void met(RareState state) {
-        assertTrue(
-                sightings.counts().containsKey(state), () -> state + " was not reached; the runs reached " + sightings);
+        Scenario scenario = new Scenario(
+                seed(number),
+                Set.of(Reduction.NO_TOPIC_CHURN, Reduction.NO_NODE_CHURN, Reduction.NO_RACES),
+                OptionalInt.of(FAULTY_MILLIS),
+                Optional.of(script));
+        return Simulation.run(scenario, new Timeline(false));
     }
 
     private static long linksOf(int node) {
@@ -109,9 +107,7 @@ class SnapshotScenarioTest {
             }
         }
 
-        run();
-
-        met(RareState.SNAPSHOT_INSTALLED);
+        run(RareState.SNAPSHOT_INSTALLED);
     }
 
     @ParameterizedTest(name = "after {0} operations")
@@ -132,18 +128,7 @@ class SnapshotScenarioTest {
             }
         }
 
-        // Two seeds are enough if they reach both states: the log store's SnapshotTest covers every single step.
-        long[] seeds = seeds(4);
-        run(seeds[operations % 4], seeds[(operations + 1) % 4]);
-        if (!sightings
-                .counts()
-                .keySet()
-                .containsAll(List.of(RareState.SNAPSHOT_INSTALLED, RareState.NODE_CRASHED_AMID_DISK_OPERATIONS))) {
-            run(seeds[(operations + 2) % 4], seeds[(operations + 3) % 4]);
-        }
-
-        met(RareState.SNAPSHOT_INSTALLED);
-        met(RareState.NODE_CRASHED_AMID_DISK_OPERATIONS);
+        runRow(operations, RareState.SNAPSHOT_INSTALLED, RareState.NODE_CRASHED_AMID_DISK_OPERATIONS);
     }
 
     @Test
@@ -157,10 +142,7 @@ class SnapshotScenarioTest {
             }
         }
 
-        run();
-
-        met(RareState.SNAPSHOT_INSTALLED);
-        met(RareState.LEADER_CHANGED);
+        run(RareState.SNAPSHOT_INSTALLED, RareState.LEADER_CHANGED);
     }
 
     @Test
@@ -173,10 +155,7 @@ class SnapshotScenarioTest {
             at(millis + AWAY_MILLIS + 450, Kind.CRASH, 1 + (node + 1) % 3, 150, -1);
         }
 
-        run();
-
-        met(RareState.SNAPSHOT_INSTALLED);
-        met(RareState.DUPLICATE_ACKNOWLEDGED);
+        run(RareState.SNAPSHOT_INSTALLED, RareState.DUPLICATE_ACKNOWLEDGED);
     }
 
     @Test
@@ -189,9 +168,6 @@ class SnapshotScenarioTest {
         at(3_000, Kind.CUT, linksOf(3), 0, AWAY_MILLIS);
         at(6_000, Kind.CUT, linksOf(3), 1, AWAY_MILLIS);
 
-        run();
-
-        met(RareState.SNAPSHOT_INSTALLED);
-        met(RareState.SEGMENTS_DELETED);
+        run(RareState.SNAPSHOT_INSTALLED, RareState.SEGMENTS_DELETED);
     }
 }
