@@ -15,7 +15,6 @@ import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.machine.MachineDisk;
 import io.quorate.sim.machine.SimulatedNode;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -25,13 +24,15 @@ final class OfflineLosses {
     private OfflineLosses() {}
 
     /** Call it before the loss of the journal is accepted. */
-    static void noteSalvage(SimulatedDisk disk,  GivenUp givenUp) {
-        JournalSalvage salvage = JournalSalvage.find(disk, MachineDisk.DATA_DIRECTORY).orElseThrow();
+    static void noteSalvage(SimulatedDisk disk, GivenUp givenUp) {
+        JournalSalvage salvage =
+                JournalSalvage.find(disk, MachineDisk.DATA_DIRECTORY).orElseThrow();
         for (long groupId : salvage.groups()) {
             try {
                 salvage.restore(groupId, true, lost -> Optional.of(LossMarker.inPlaceOf(lost)), log -> {})
                         .replaced()
-                        .forEach(lost -> givenUp.onSalvaged(groupId, new LostRecords(lost.baseOffset(), lost.baseOffset() + lost.recordCount())));
+                        .forEach(lost -> givenUp.onSalvaged(
+                                groupId, new LostRecords(lost.baseOffset(), lost.baseOffset() + lost.recordCount())));
             } catch (StorageException unusable) {
                 // Such a log gets no substitutes.
             }
@@ -48,7 +49,8 @@ final class OfflineLosses {
         for (Plan.Group group : plan.damagedGroups()) {
             long groupId = group.name().groupId();
             long end = survivors.entrySet().stream()
-                    .mapToLong(survivor -> endOf(groupId, survivor.getKey(), survivor.getValue().snapshot(0)))
+                    .mapToLong(survivor -> endOf(
+                            groupId, survivor.getKey(), survivor.getValue().snapshot(0)))
                     .reduce(group.nextOffset(), Math::max);
             losses.put(groupId, new LostRecords(group.nextOffset(), end));
         }

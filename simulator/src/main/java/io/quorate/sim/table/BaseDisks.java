@@ -121,7 +121,10 @@ final class BaseDisks {
     boolean hasLostNewestBase() {
         Map<Boolean, Long> floors = new TreeMap<>();
         for (NodeId member : clients.checker().replicas(groupId)) {
-            floors.merge(hasDamagedBase(nodeOf(member)), oracle.bases().heldBy(member).floor(), Math::max);
+            floors.merge(
+                    hasDamagedBase(nodeOf(member)),
+                    oracle.bases().heldBy(member).floor(),
+                    Math::max);
         }
         return floors.getOrDefault(true, 0L) > floors.getOrDefault(false, 0L);
     }

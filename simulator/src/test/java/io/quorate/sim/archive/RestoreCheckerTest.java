@@ -60,7 +60,13 @@ class RestoreCheckerTest {
     }
 
     @ParameterizedTest(name = "damaged {0}, announced from {1} to {2}: {3}")
-    @CsvSource({"true, 20, 21, true", "true, 0, 90, true", "true, 21, 90, false", "true, 0, 20, false", "false, 0, 90, false"})
+    @CsvSource({
+        "true, 20, 21, true",
+        "true, 0, 90, true",
+        "true, 21, 90, false",
+        "true, 0, 20, false",
+        "false, 0, 90, false"
+    })
     @DisplayName("takes one after a recovery only where the plan has announced real damage:")
     void recovery(boolean isDamaged, long first, long next, boolean isTaken) {
         givenUp.onDamaged(isDamaged ? GROUP : GROUP + 1);

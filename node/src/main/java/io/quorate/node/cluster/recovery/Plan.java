@@ -62,7 +62,10 @@ public final class Plan {
 
     /** The groups whose best log gets empty entries in place of damaged ones. */
     public List<Group> damagedGroups() {
-        return message.getGroupsList().stream().filter(PlannedGroup::getDamaged).map(Plan::groupOf).toList();
+        return message.getGroupsList().stream()
+                .filter(PlannedGroup::getDamaged)
+                .map(Plan::groupOf)
+                .toList();
     }
 
     private static Group groupOf(PlannedGroup group) {
