@@ -10,6 +10,8 @@ const PATIENCE_MS = 90_000 * PATIENCE;
 const WIDE = {width: 1280, height: 860};
 const PHONE = {width: 360, height: 740};
 const RULES = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
+/** The themes differ only in their colours. */
+const RULES_BY_THEME = {dark: ['color-contrast', 'link-in-text-block'], light: RULES};
 
 const browser = await launchBrowser();
 after(() => browser.close());
@@ -87,13 +89,13 @@ export async function barriers(page) {
   const found = [];
   for (const viewport of [PHONE, WIDE]) {
     await page.setViewportSize(viewport);
-    for (const colorScheme of ['dark', 'light']) {
+    for (const [colorScheme, rules] of Object.entries(RULES_BY_THEME)) {
       await page.emulateMedia({colorScheme});
       const here = await page.evaluate(async runOnly => {
         const {violations} = await window.axe.run({runOnly, resultTypes: ['violations'], preload: false});
         const sideways = document.documentElement.scrollWidth > document.documentElement.clientWidth ? ['the page scrolls sideways'] : [];
         return [...sideways, ...violations.map(({id, nodes: [first]}) => `${id}: ${first.html} ${first.failureSummary}`)];
-      }, RULES);
+      }, rules);
       found.push(...here.map(barrier => `${viewport.width} px, ${colorScheme}, ${barrier}`));
     }
   }

@@ -8,10 +8,12 @@ import https from 'node:https';
 export const PATIENCE = Number(process.env.LIVE_PATIENCE ?? 1);
 
 /**
- * The nodes live too briefly to gain from Java's second compiler, which would take the processor from the browser. On a slow
- * machine they get longer ticks, or they would take each other for dead.
+ * The nodes leave the processors to the browser: they live too briefly to gain from Java's second compiler, and have long ticks.
+ * Beside two browsers, a batch of 16 MiB can hold up heartbeats for longer than the default election timeout.
  */
-export const QUICK_START = ['--jvm=-XX:TieredStopAtLevel=1', ...(PATIENCE > 1 ? ['--set', `raft.tick_ms=${Math.round(20 * PATIENCE)}`] : [])];
+export const QUICK_START = ['--jvm=-XX:TieredStopAtLevel=1', ...[
+  `raft.tick_ms=${Math.round(100 * PATIENCE)}`, 'raft.election_timeout_ticks=15', 'raft.quiesce_after_ticks=10',
+].flatMap(setting => ['--set', setting])];
 
 /** Taken for HTML, this would leave an attribute, run a script, and lose its brackets. */
 export const markup = word => `"'><img src=x onerror=alert(1)><b>${word}</b>&amp;`;

@@ -13,7 +13,7 @@ let cluster;
 let topics = 0;
 
 before(async () => {
-  cluster = await startCluster([...QUICK_START, '--set', 'raft.election_timeout_ticks=75']);
+  cluster = await startCluster(QUICK_START);
   await cluster.call('POST /v1/users', {user: 'ann'});
 });
 
@@ -34,7 +34,7 @@ async function fixture(trial, settings = {}) {
   await cluster.call(`POST /v1/groups/${name}/offsets`, {offsets: [{topic, partition: 0, offset: 4}]});
   const isKnown = ({partitions: [log]}) => log?.highWatermark === String(RECORDS) && Number(log.bytes) > RECORDS * (10 << 10);
   while (!isKnown(await cluster.call(`GET /v1/summaries/partitions?topic=${topic}`))) {
-    await pause(50);
+    await pause(200);
   }
   return name;
 }

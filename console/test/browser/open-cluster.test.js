@@ -11,9 +11,7 @@ let site;
 
 before(async () => {
   site = await serveSite();
-  // Heartbeats wait behind a batch. Beside two browsers, one of 16 MiB can take longer than the default election timeout.
-  const largeBatches = ['--set', 'limits.max_batch_bytes=16MiB', '--set', 'raft.election_timeout_ticks=75'];
-  cluster = await startCluster([...QUICK_START, '--topic', 'orders:9', ...largeBatches]);
+  cluster = await startCluster([...QUICK_START, '--topic', 'orders:9', '--set', 'limits.max_batch_bytes=16MiB']);
   const records = [{key: 'ann', value: {total: 12.5, paid: true}, headers: [{name: 'source', value: 'shop'}]}, {value: 'plain text'}];
   await cluster.call('POST /v1/topics/orders/partitions/0/records', {records});
   await cluster.call('POST /v1/groups/billing/offsets', {offsets: [{topic: 'orders', partition: 0, offset: 1}]});
@@ -62,7 +60,7 @@ describe('the checks of every screen', () => {
     });
 
     assert.deepEqual((await barriers(page)).map(barrier => barrier.split(':')[0]), [
-      '360 px, dark, button-name', '360 px, dark, color-contrast', '360 px, light, button-name', '1280 px, dark, button-name', '1280 px, light, button-name',
+      '360 px, dark, color-contrast', '360 px, light, button-name', '1280 px, light, button-name',
     ]);
   });
 
