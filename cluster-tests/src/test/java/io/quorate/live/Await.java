@@ -19,6 +19,7 @@ public final class Await {
     public static final Duration HANG = Duration.ofMinutes(1);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long COSTLY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long SLOW_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
 
     /** A condition. An exception means that it does not hold yet. */
@@ -52,7 +53,8 @@ public final class Await {
         boolean inTime;
         do {
             // Read first, so that the condition is checked once more after this JVM has stood still.
-            inTime = System.nanoTime() < deadline;
+            long began = System.nanoTime();
+            inTime = began < deadline;
             try {
                 if (condition.holds()) {
                     return;
@@ -61,7 +63,8 @@ public final class Await {
             } catch (Exception notYet) {
                 last = notYet;
             }
-            LockSupport.parkNanos(pauseNanos);
+            // A costly check must leave the processors to the nodes that it waits for.
+            LockSupport.parkNanos(Math.max(pauseNanos, Math.min(4 * (System.nanoTime() - began), COSTLY_POLL_NANOS)));
         } while (inTime);
         fail(
                 "waited " + deadline(limit).toSeconds() + " s until " + what

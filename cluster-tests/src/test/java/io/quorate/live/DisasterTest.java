@@ -67,6 +67,9 @@ class DisasterTest {
                 QuorateProcess.usualLauncher(),
                 store.settings("disaster"),
                 "archive.interval_ms=2000",
+                "raft.tick_ms=" + 80 * Await.PATIENCE,
+                "raft.election_timeout_ticks=10",
+                "raft.quiesce_after_ticks=10",
                 "log.segment_bytes=64KiB",
                 "log.zero_ahead_bytes=0",
                 "log.retention_check_interval_ms=200");

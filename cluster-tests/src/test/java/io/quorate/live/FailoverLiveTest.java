@@ -214,7 +214,7 @@ class FailoverLiveTest {
 
     @Test
     @Tag("scenarios")
-    @DisplayName("is restarted node by node while records are written, and loses and doubles nothing")
+    @DisplayName("is restarted node by node with SIGTERM under load, logs no error, and loses and doubles nothing")
     void rollingRestart() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
                 QuorateClient client = cluster.connect()) {
@@ -224,6 +224,7 @@ class FailoverLiveTest {
                 for (LiveCluster.Node node : cluster.nodes()) {
                     node.process().terminate();
                     assertEquals(0, node.process().awaitExit(Duration.ofSeconds(30)), node.log());
+                    assertFalse(node.log().contains(" ERROR "), node.log());
                     node.start();
                     Await.until("node " + node.id() + " takes part again", LiveCluster.START_LIMIT, () -> {
                         return client.admin().describeNodes().stream().allMatch(FailoverLiveTest::takesPart);
@@ -233,29 +234,6 @@ class FailoverLiveTest {
                 }
                 load.finish();
                 load.verify(0);
-            }
-        }
-    }
-
-    @Test
-    @Tag("scenarios")
-    @DisplayName("lets a node go with SIGTERM: exit code 0, nothing lost, no error logged")
-    void gracefulStop() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect()) {
-            PartitionInfo led = cluster.createTopic(client, "orders");
-            try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {
-                load.awaitProgress("before anything happens", RECORDS_PER_STEP);
-
-                LiveCluster.Node leader = cluster.node(led.leaderId());
-                leader.process().terminate();
-                int exitCode = leader.process().awaitExit(Await.HANG);
-
-                load.awaitProgress("after the leader has gone", RECORDS_PER_STEP);
-                load.finish();
-                load.verify(0);
-                assertEquals(0, exitCode, leader.log());
-                assertFalse(leader.log().contains(" ERROR "), leader.log());
             }
         }
     }

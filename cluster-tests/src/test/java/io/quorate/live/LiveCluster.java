@@ -40,6 +40,13 @@ public final class LiveCluster implements AutoCloseable {
 
     static final Duration FAILOVER_LIMIT = Await.HANG;
 
+    /** For long stories: with the usual ticks, three cold nodes take up to a third of a processor while they wait. */
+    static final Map<String, String> SLOW_TICKS = Map.of(
+            "QUORATE_RAFT_TICK_MS",
+            Integer.toString(4 * TICK_MILLIS * Await.PATIENCE),
+            "QUORATE_RAFT_ELECTION_TIMEOUT_TICKS",
+            "10");
+
     /** Open until this JVM ends. See {@link #freePorts}. */
     private static final List<DatagramSocket> CLAIMS = new CopyOnWriteArrayList<>();
 

@@ -103,7 +103,7 @@ class MembersLiveTest {
     @DisplayName(
             "give a topic the copies that the status advises under load, and take them away, and lose and double nothing")
     void replicasRiseAndFall() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3);
+        try (LiveCluster cluster = LiveCluster.start(directory, 3, LiveCluster.SLOW_TICKS);
                 QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 1);
             cluster.awaitLeader(client, "orders", 0, 1);
@@ -144,7 +144,7 @@ class MembersLiveTest {
             "grow from three to five and back to the same three, and are replaced by others, the leader first, under load,"
                     + " and lose and double nothing")
     void growAndBackAndReplace() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3);
+        try (LiveCluster cluster = LiveCluster.start(directory, 3, LiveCluster.SLOW_TICKS);
                 QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             cluster.awaitLeader(client, "orders", 0, 1);
@@ -203,7 +203,7 @@ class MembersLiveTest {
     @Test
     @DisplayName("accept a node that lost its disk only after its readmission, and lose and double nothing")
     void killedAndWiped() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3);
+        try (LiveCluster cluster = LiveCluster.start(directory, 3, LiveCluster.SLOW_TICKS);
                 QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             PartitionInfo led = cluster.awaitLeader(client, "orders", 0, 1);

@@ -63,7 +63,7 @@ class MixedFailoverLiveTest {
                 () -> client.admin().describeTopic(topic).partitions().stream()
                         .filter(partition -> partition.leaderId() == id)
                         .findFirst());
-        try (NumberedLoad load = new NumberedLoad(client, topic, led.partition(), RATE)) {
+        try (NumberedLoad load = NumberedLoad.inBursts(client, topic, led.partition(), RATE)) {
             load.awaitProgress("under node " + id, RATE / 10);
 
             fault.run();

@@ -95,7 +95,7 @@ class MonitoringLiveTest {
                             1,
                             3,
                             TopicOptions.NONE.withSettings(Map.of("cleanup.policy", "compact", "compaction", "on")));
-            try (NumberedLoad load = new NumberedLoad(client, "orders", 0, 50);
+            try (NumberedLoad load = NumberedLoad.inBursts(client, "orders", 0, 50);
                     GroupConsumer member = client.consumer("billing", "orders", ConsumerConfig.DEFAULT)) {
                 Await.until("the group reads", LIMIT, () -> !member.poll(LIMIT).isEmpty());
                 member.commit();

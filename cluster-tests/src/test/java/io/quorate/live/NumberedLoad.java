@@ -61,6 +61,11 @@ final class NumberedLoad implements AutoCloseable {
         return new NumberedLoad(client, topic, partition, 10_000, 250);
     }
 
+    /** Writes ten bursts a second. A cold node spends its time on appends, however few records they have. */
+    static NumberedLoad inBursts(QuorateClient client, String topic, int partition, int ratePerSecond) {
+        return new NumberedLoad(client, topic, partition, ratePerSecond, ratePerSecond / 10);
+    }
+
     private NumberedLoad(QuorateClient client, String topic, int partition, int ratePerSecond, int burst) {
         this.burst = burst;
         this.client = client;

@@ -113,7 +113,7 @@ class RollingRestartTest {
             "is restarted node by node, keeps a second operator out, stops at a failure, resumes, and loses nothing")
     void rollingRestart() throws Exception {
         cluster.createTopic(client, "orders");
-        try (NumberedLoad load = new NumberedLoad(client, "orders", 0, 500)) {
+        try (NumberedLoad load = NumberedLoad.inBursts(client, "orders", 0, 500)) {
             load.awaitProgress("before the restart", 100);
             load.longestPauseMillis();
             CompletableFuture<Outcome> failing =
@@ -182,7 +182,7 @@ class RollingRestartTest {
     void resize() throws Exception {
         client.admin().createTopic("events", 2, 3);
         cluster.awaitLeader(client, "events", 0, 1);
-        try (NumberedLoad load = new NumberedLoad(client, "events", 0, 500)) {
+        try (NumberedLoad load = NumberedLoad.inBursts(client, "events", 0, 500)) {
             LiveCluster.Node fourth = cluster.prepare();
             String peer = "127.0.0.1:" + fourth.peerPort();
             assertEnds(

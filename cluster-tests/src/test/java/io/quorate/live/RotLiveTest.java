@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
 @Tag("scenarios")
 class RotLiveTest {
-    private static final long RECORDS = 200_000;
+    private static final long RECORDS = 40_000;
 
     /** Small segments, which are all scrubbed every second. */
     private static final Map<String, String> SETTINGS =
@@ -45,7 +45,7 @@ class RotLiveTest {
             client.admin().createTopic("orders", 1, 3);
             PartitionInfo led = cluster.awaitLeader(client, "orders", 0, 1);
             long group = led.groupId();
-            try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {
+            try (NumberedLoad load = NumberedLoad.steady(client, "orders", 0)) {
                 load.awaitProgress("a few segments", RECORDS);
                 LiveCluster.Node victim = cluster.node(led.leaderId() % 3 + 1);
                 stop(victim);

@@ -9,6 +9,7 @@ import io.quorate.client.ClientConfig;
 import io.quorate.client.Credentials;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.Tls;
+import io.quorate.container.NodeImage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,6 +71,9 @@ final class SecuredCluster implements AutoCloseable {
                 .replace("quorate:local", project)
                 // The default, unless the tests are told that the machine is slow.
                 .replace("&environment\n", "&environment\n  QUORATE_RAFT_TICK_MS: \"" + 20 * Await.PATIENCE + "\"\n")
+                // The optimising compilers and the probes would take both processors. A test runs the probe itself.
+                .replace("&environment\n", "&environment\n  QUORATE_JAVA_OPTS: -XX:TieredStopAtLevel=1\n")
+                .replace("&node\n", "&node\n  healthcheck: {disable: true}\n")
                 // Or the containers of an interrupted run would come back whenever Docker starts.
                 .replace("restart: unless-stopped", "restart: \"no\"");
     }
@@ -78,6 +82,7 @@ final class SecuredCluster implements AutoCloseable {
     QuorateClient start(List<String> launcher) throws IOException {
         run("deploy/secure");
         if (inContainers) {
+            NodeImage.require(); // The build takes longer than a command may. Compose then finds its layers.
             run("export BASE_IMAGE=$(docker images --format '{{.Repository}}:{{.Tag}}' quorate-base:local)\n"
                     + compose("up -d --build"));
         } else {

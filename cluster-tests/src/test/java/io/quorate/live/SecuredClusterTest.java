@@ -81,7 +81,7 @@ class SecuredClusterTest {
     private static SecurityAdmin security;
 
     @BeforeAll
-    @Timeout(600)
+    @Timeout(900)
     static void start() throws IOException {
         cluster = new SecuredCluster(directory);
         admin = cluster.start(QuorateProcess.usualLauncher());
@@ -99,7 +99,7 @@ class SecuredClusterTest {
     void underLoad() throws Exception {
         admin.admin().createTopic("calm", 1, 3);
         admin.admin().createTopic("shared", 3, 3);
-        try (NumberedLoad bystander = new NumberedLoad(newUser("bystander", "calm"), "calm", 0, 200)) {
+        try (NumberedLoad bystander = NumberedLoad.inBursts(newUser("bystander", "calm"), "calm", 0, 200)) {
             bystander.awaitProgress("at first", 10);
             assertEnds(
                     newUser("ann", "shared"),

@@ -42,7 +42,7 @@ class SnapshotLiveTest {
             PartitionInfo partition = cluster.awaitLeader(client, "orders", 0, 1);
             // This node is the preferred leader, so it leads again when it has caught up.
             LiveCluster.Node away = cluster.node(partition.replicas().get(0));
-            try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {
+            try (NumberedLoad load = NumberedLoad.steady(client, "orders", 0)) {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
                 away.process().kill();
                 load.awaitProgress("without it", 2 * RECORDS_PER_STEP);

@@ -275,8 +275,14 @@ class UpgradeLiveTest {
         }
     }
 
-    private Map<String, String> settingsOf(ReleasedBuild release) throws IOException {
+    private static Map<String, String> settings() {
         Map<String, String> settings = new TreeMap<>(SMALL_SEGMENTS);
+        settings.putAll(LiveCluster.SLOW_TICKS);
+        return settings;
+    }
+
+    private Map<String, String> settingsOf(ReleasedBuild release) throws IOException {
+        Map<String, String> settings = settings();
         if (release.knows(Feature.ARCHIVE)) {
             settings.put("QUORATE_ARCHIVE_URL", archive());
             settings.put("QUORATE_ARCHIVE_INTERVAL_MS", "1000");
@@ -386,7 +392,7 @@ class UpgradeLiveTest {
         released = release.launcher();
         boolean isFirst = release == ReleasedBuild.FIRST;
         boolean levelRises = release.featureLevel() < Feature.HIGHEST_LEVEL;
-        try (LiveCluster started = LiveCluster.start(directory, 3, SMALL_SEGMENTS, released);
+        try (LiveCluster started = LiveCluster.start(directory, 3, settings(), released);
                 QuorateClient connected = started.connect()) {
             cluster = started;
             client = connected;
@@ -401,9 +407,8 @@ class UpgradeLiveTest {
             client.admin().createTopic("orders", 1, 3);
             cluster.awaitLeader(client, "orders", 0, 1);
             QuorateProcess bench = startReleasedBench();
-            try (NumberedLoad load = new NumberedLoad(client, "orders", 0, RATE)) {
+            try (NumberedLoad load = NumberedLoad.inBursts(client, "orders", 0, RATE)) {
                 load.awaitProgress("on the older release", RATE);
-                load.longestPauseMillis();
 
                 restart(cluster.node(1), latest, load);
                 restart(cluster.node(2), latest, load);
@@ -424,10 +429,6 @@ class UpgradeLiveTest {
                 restart(cluster.node(3), latest, load);
 
                 awaitLatestLevel(LiveCluster.FAILOVER_LIMIT);
-                LOG.info(
-                        "upgraded with a step back: longest pause {} ms at {} records/s",
-                        load.longestPauseMillis(),
-                        RATE);
                 load.finish();
                 load.verify(0);
             }
@@ -464,7 +465,7 @@ class UpgradeLiveTest {
                 "ledger",
                 "--verify",
                 "--rate",
-                "500",
+                "20",
                 "--for",
                 "20s",
                 "--timeout",

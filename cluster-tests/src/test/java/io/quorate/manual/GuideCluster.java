@@ -31,7 +31,9 @@ final class GuideCluster implements AutoCloseable {
     /** As for the live tests: on a machine that is busy with other things everything takes longer. */
     private static final int PATIENCE = Integer.getInteger("live.patience", 1);
 
-    private static final int TICK_MILLIS = 20;
+    /** Longer than usual, so that the nodes leave the processors to the commands. */
+    private static final int TICK_MILLIS = 80;
+
     private static final long BLOCK_SECONDS = 120L * PATIENCE;
     private static final long STOP_SECONDS = 30;
 
@@ -49,7 +51,8 @@ final class GuideCluster implements AutoCloseable {
                 launcher.getParent().getParent());
         Files.copy(Pages.ROOT.resolve("README.md"), directory.resolve("README.md"));
         dev = builder("bin/quorate dev " + options + " --nodes " + nodes
-                        + " --port 0 --jvm=-XX:TieredStopAtLevel=1 --set raft.tick_ms=" + PATIENCE * TICK_MILLIS)
+                        + " --port 0 --jvm=-XX:TieredStopAtLevel=1 --set raft.election_timeout_ticks=10"
+                        + " --set raft.quiesce_after_ticks=10 --set raft.tick_ms=" + PATIENCE * TICK_MILLIS)
                 .start();
         awaitReady();
         for (int node = 1; node <= nodes; node++) {
