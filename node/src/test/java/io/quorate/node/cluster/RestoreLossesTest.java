@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
@@ -23,7 +24,9 @@ import io.quorate.node.cluster.restore.RestoreRequest;
 import io.quorate.node.cluster.restore.RestoredTopic;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.testing.MemoryBucket;
@@ -428,6 +431,26 @@ class RestoreLossesTest {
         assertEquals(
                 List.of("scratch/0"),
                 restore(past).plan().behind().stream().map(GroupName::label).toList());
+    }
+
+    @Test
+    @DisplayName("past the last receipt keeps the records of a partition that has archived no entry since a break")
+    void pastReceiptAtBreak() {
+        found(1);
+        append(LEDGER, 10);
+        awaitFullPack();
+        ArchivedLog log = source.log(
+                VirtualCluster.marks(source.cluster.leader(LEDGER), LEDGER).groupId());
+        Location old = log.newestManifest().snapshot().orElseThrow();
+        // The leader after an accepted loss has died between its snapshot and its manifest.
+        StepName step = new StepName(Breaks.after(old.step().generation(), source.cluster.currentTimeMillis()), 1, 1);
+        ArchiveManifest.putSnapshot(
+                log.shelf(),
+                new Location(old.folder(), step, old.firstIndex(), old.lastIndex()),
+                ArchiveManifest.getSnapshot(log.shelf(), old));
+
+        assertEquals(
+                10, ledgerOf(restore(new RestoreRequest.Reach(false, true, 0)).plan()));
     }
 
     @Test

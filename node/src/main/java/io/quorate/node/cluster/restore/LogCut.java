@@ -158,7 +158,7 @@ final class LogCut {
         ArchivedLog all = folder.logOf(name.groupId());
         ArchivedLog listed = vouched.filter(end -> end.getIndex() > 0)
                 .map(end -> all.inHistoryOf(end.getTerm()))
-                .orElseGet(all::inLastHistory);
+                .orElseGet(() -> lastHistoryOf(all));
         List<Start> usual = new ArrayList<>();
         Optional<StorageException> ofStart = Intact.faultOf(() -> usual.add(startIn(listed, reader)));
         // An older manifest leads to the same state, if its tail is there.
@@ -189,6 +189,15 @@ final class LogCut {
                 remains = Optional.of(remainsOf(log, start.near()));
             }
         }
+    }
+
+    /** The first objects after a break have no entries. They must not hide the records that the last receipt names. */
+    private ArchivedLog lastHistoryOf(ArchivedLog all) {
+        ArchivedLog last = all.inLastHistory();
+        return vouchedBefore
+                .filter(end -> terms.isPastReceipt() && end.getIndex() > 0 && last.highestIndex() == 0)
+                .map(end -> all.inHistoryOf(end.getTerm()))
+                .orElse(last);
     }
 
     private Start startIn(ArchivedLog log, Optional<Reader> reader) {
