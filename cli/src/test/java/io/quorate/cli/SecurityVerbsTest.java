@@ -151,6 +151,21 @@ class SecurityVerbsTest {
     }
 
     @Test
+    @DisplayName("a user who may only write deletes the keys that it has appended, and is warned of other partitions")
+    void blindTombstone() throws Exception {
+        String writer = newUser("writer");
+        ok("topic create table --compact --partitions 3");
+        ok("acl add writer --allow describe --topic table");
+        says(7, "may not write", "append table --tombstone a" + writer);
+        ok("acl add writer --allow write --topic table");
+        List.of("a", "b").forEach(key -> ok("append table --key " + key + writer));
+
+        says(0, "a value in another partition stays", "append table --tombstone a --tombstone b" + writer);
+
+        List.of("a", "b").forEach(key -> says(4, "has no value", "get table " + key));
+    }
+
+    @Test
     @DisplayName("the rules that Kafka's tools write are listed and removed like others")
     void kafkaRules() throws Exception {
         newUser("kim");
