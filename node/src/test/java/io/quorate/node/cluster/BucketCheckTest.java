@@ -115,9 +115,9 @@ class BucketCheckTest {
         create(1, CheckedBucket.NEVER, TopicSettings.DEFAULT);
         String key = fill();
         cluster.run(15_000);
-        checked.flip(key, 20_000);
 
-        ArchivedCluster fork = checked.restore();
+        // The restore would rescue a pack that is damaged before.
+        ArchivedCluster fork = checked.restore(() -> checked.flip(key, 20_000));
         fork.awaitReceipt();
         fork.cluster.run(5_000);
 
