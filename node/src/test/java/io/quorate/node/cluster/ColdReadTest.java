@@ -360,6 +360,20 @@ class ColdReadTest {
     }
 
     @Test
+    @DisplayName("a batch that begins like its original, and goes on with other records, is no duplicate")
+    void longerThanOriginal() {
+        cluster.append(TABLE, KeyedTopic.batch(1, 7, 0, "a=1"));
+        cluster.append(TABLE, KeyedTopic.batch(1, 7, 1, "b=1"));
+        awaitCold();
+        stopTiering();
+
+        Append longer = cluster.append(TABLE, KeyedTopic.batch(1, 7, 0, "a=1", "c=1"));
+
+        assertFalse(longer.duplicate);
+        assertEquals(Reason.OUT_OF_SEQUENCE, longer.refusal.reason());
+    }
+
+    @Test
     @DisplayName("a retry of one of them holds up only the answers of its own session while the bucket hangs")
     void retry() {
         Payload original = coldOriginal("a=1");

@@ -5,6 +5,7 @@ import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.replica.ReplicaContext.ArchiveAccess;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.CodecUnavailableException;
@@ -144,8 +145,12 @@ final class RetryCheck {
         List<Retry> asked = List.copyOf(round);
         int maxBytes = asked.size() == 1 ? 0 : PartitionLog.CHUNK_BYTES;
         boolean isPacked = offset < log.baseFloor();
+        boolean isVerbatim = isPacked
+                && partition.replica().base().manifest().packsAfter(offset).stream()
+                        .limit(1)
+                        .anyMatch(Pack::isVerbatim);
         comparing = log.scanAppended(
-                offset, maxBytes, step, chunk -> compare(asked, chunk.batches(), isPacked), compared -> {
+                offset, maxBytes, step, chunk -> compare(asked, chunk.batches(), isPacked, isVerbatim), compared -> {
                     compared.ifOkOrElse(
                             verdicts -> answer(asked, verdicts),
                             fault -> answer(asked, List.of(new Result.Refused<>(fault))));
@@ -165,7 +170,7 @@ final class RetryCheck {
 
     /** Returns the verdicts on the first retries, as far as the originals reach. */
     private static Result<List<Result<Boolean>>> compare(
-            List<Retry> retries, List<StoredBatch> originals, boolean isPacked) {
+            List<Retry> retries, List<StoredBatch> originals, boolean isPacked, boolean isVerbatim) {
         if (isPacked && originals.isEmpty()) {
             return new Result.Ok<>(List.of(new Result.Ok<>(true)));
         }
@@ -173,19 +178,23 @@ final class RetryCheck {
         for (StoredBatch original : originals) {
             while (verdicts.size() < retries.size()
                     && retries.get(verdicts.size()).baseOffset() < original.nextOffset()) {
-                verdicts.add(compare(retries.get(verdicts.size()), original, isPacked));
+                verdicts.add(compare(retries.get(verdicts.size()), original, isPacked, isVerbatim));
             }
         }
         return new Result.Ok<>(verdicts);
     }
 
     /** Runs on a thread for reads, where an exception would fail the replica. */
-    private static Result<Boolean> compare(Retry retry, StoredBatch original, boolean isPacked) {
+    private static Result<Boolean> compare(Retry retry, StoredBatch original, boolean isPacked, boolean isVerbatim) {
         if (isPacked && original.baseOffset() >= retry.baseOffset() + retry.count()) {
             return new Result.Ok<>(true);
         }
         long skipped = retry.baseOffset() - original.baseOffset();
         if (!isPacked && (skipped < 0 || skipped + retry.count() > original.recordCount())) {
+            return new Result.Ok<>(false);
+        }
+        // Only compaction shortens a batch. Records beyond the end of any other would go uncompared.
+        if (isVerbatim && retry.baseOffset() + retry.count() > original.nextOffset()) {
             return new Result.Ok<>(false);
         }
         try {
