@@ -378,43 +378,14 @@ class TransactTest {
             String value = next(member);
             producer.transact(member, tx -> tx.send(name, 0, record(value)));
 
-            String message = assertThrows(
-                            IllegalStateException.class,
-                            () -> producer.transact(member, tx -> tx.send(name, 0, record("more"))))
-                    .getMessage();
-            assertTrue(message.contains("offsets 0 to 0 of " + new TopicPartition(input, 0)), message);
+            assertThrows(
+                    IllegalStateException.class,
+                    () -> producer.transact(member, tx -> tx.send(name, 0, record("more"))));
 
             String following = next(member);
             producer.transact(member, tx -> tx.send(name, 0, record(following)));
             assertEquals(List.of("a", "b"), read(0));
         }
-    }
-
-    @Test
-    @DisplayName("refuses the first transaction within a loop over a poll, and delivers all its records again")
-    void oneForEachRecord() {
-        cluster.createTopic(input, 1);
-        try (Producer plain = client.producer(input, ProducerConfig.DEFAULT.withLinger(PATIENCE))) {
-            List.of("a", "b", "c").forEach(value -> plain.send(record(value)));
-            plain.flush();
-        }
-        try (GroupConsumer member = client.consumer(name, input, ConsumerConfig.DEFAULT)) {
-            List<ConsumedRecord> polled = member.poll(PATIENCE);
-            assertEquals(3, polled.size());
-
-            assertThrows(IllegalStateException.class, () -> {
-                for (ConsumedRecord each : polled) {
-                    producer.transact(member, tx -> tx.send(name, 0, LogRecord.of(each.value())));
-                }
-            });
-
-            assertEquals(0, committed());
-            List<LogRecord> output = new ArrayList<>();
-            member.poll(PATIENCE).forEach(each -> output.add(LogRecord.of(each.value())));
-            producer.transact(member, tx -> output.forEach(each -> tx.send(name, 0, each)));
-            assertEquals(3, committed());
-        }
-        assertEquals(List.of("a", "b", "c"), readAll());
     }
 
     @Test

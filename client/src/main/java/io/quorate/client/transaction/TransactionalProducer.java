@@ -48,8 +48,8 @@ public interface TransactionalProducer extends AutoCloseable {
      * transaction with a transient exception. After an unknown outcome it joins its group anew, and gets its partitions
      * at the right offsets once the transaction has ended.
      *
-     * @throws IllegalStateException in a run with a failure policy or parallelism, in {@code runProducing}, within
-     *     a for-each loop over the records of a poll, and for a second transaction with output after one poll
+     * @throws IllegalStateException in a run with a failure policy or parallelism, in {@code runProducing}, and
+     *     for a second transaction with output after one poll
      */
     <E extends Exception> void transact(GroupConsumer consumer, Work<E> work) throws E;
 

@@ -262,7 +262,7 @@ public class PollingConsumer implements Consumer {
                             .claim()
                             .onDelivered(records.get(records.size() - 1).offset() + 1);
                     limit.onDelivered(turn.get().claim(), records);
-                    return input.watch(records);
+                    return records;
                 }
                 continue;
             }

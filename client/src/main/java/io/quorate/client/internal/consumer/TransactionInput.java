@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.consumer;
 
-import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.TopicPartition;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -21,18 +19,8 @@ public final class TransactionInput {
     /** Whether an abort has taken records back since the last poll. */
     private boolean takenBack;
 
-    /** The records that a transaction has committed since the last poll. */
-    private List<Range> spent = List.of();
-
-    private PolledRecords.Progress lastPoll = new PolledRecords.Progress();
-    private boolean beganWithinLoop;
-
-    private record Range(TopicPartition partition, long first, long next) {
-        @Override
-        public String toString() {
-            return "offsets " + first + " to " + (next - 1) + " of " + partition;
-        }
-    }
+    /** Whether a transaction has committed records since the last poll. */
+    private boolean spent;
 
     TransactionInput() {}
 
@@ -41,7 +29,6 @@ public final class TransactionInput {
             throw new IllegalStateException("the consumer is part of another transaction; end that one first");
         }
         open = true;
-        beganWithinLoop = lastPoll.isWithinLoop();
         for (Cursor cursor : cursors) {
             if (!cursor.isClosed()
                     && cursor.claim().uncommittedOffset() < cursor.claim().deliveredOffset()) {
@@ -52,14 +39,7 @@ public final class TransactionInput {
 
     void onPoll() {
         takenBack = false;
-        spent = List.of();
-        lastPoll = new PolledRecords.Progress();
-        beganWithinLoop = false;
-    }
-
-    /** Returns the list that the application gets for the records of this poll. */
-    List<ConsumedRecord> watch(List<ConsumedRecord> records) {
-        return new PolledRecords(records, lastPoll);
+        spent = false;
     }
 
     /** Call it before the cursor's claim counts further records as delivered. */
@@ -77,16 +57,10 @@ public final class TransactionInput {
                     "the consumer has gone back after an abort, and delivers those records again;"
                             + " poll before you repeat the work, or their output would be written twice");
         }
-        if (!spent.isEmpty() && hasOutput && starts.isEmpty()) {
+        if (spent && hasOutput && starts.isEmpty()) {
             throw new IllegalStateException(
                     "an earlier transaction has committed all records of the last poll, so this one could not repeat"
-                            + " them after an abort; write the output of a whole poll in one transaction. It has committed "
-                            + spent + ": if some of these lack their output, reset the group's offsets");
-        }
-        if (beganWithinLoop && lastPoll.isWithinLoop() && !starts.isEmpty()) {
-            throw new IllegalStateException(
-                    "the transaction would commit all records of the last poll, but the loop over them has not ended;"
-                            + " put that loop inside the transaction, or use run, which delivers one record at a time");
+                            + " them after an abort; write the output of a whole poll in one transaction");
         }
         Map<Claim, Long> offsets = new HashMap<>();
         starts.keySet()
@@ -104,14 +78,7 @@ public final class TransactionInput {
     }
 
     public void onCommitted(Map<Claim, Long> offsets) {
-        if (!offsets.isEmpty()) {
-            spent = starts.entrySet().stream()
-                    .map(start -> new Range(
-                            start.getKey().claim().partition(),
-                            start.getValue(),
-                            start.getKey().claim().deliveredOffset()))
-                    .toList();
-        }
+        spent |= !offsets.isEmpty();
         offsets.forEach((claim, offset) -> {
             claim.onProcessed();
             claim.raiseFloor(offset);
