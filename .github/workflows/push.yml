@@ -32,7 +32,7 @@ jobs:
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
             --volume "$PWD:/quorate" --workdir /quorate \
             --env LANG=C.UTF-8 --env NO_CGROUP_V1=1 \
-            buildpack-deps:bookworm .ci/run
+            buildpack-deps:bookworm .ci/run --all
       - if: always()
         run: sudo chown -R "$USER:" .
       - if: failure()
