@@ -36,8 +36,31 @@ import org.jspecify.annotations.Nullable;
  * <p>A retry whose original is only in the bucket moves to a second check, for which only its own session waits.
  */
 final class RetryCheck {
+    /** @param from the first offset that is not compared yet */
     private record Retry(
-            Payload batch, long baseOffset, int count, Predicate<Budget> stepAside, Consumer<Result<Boolean>> answer) {}
+            Payload batch,
+            long baseOffset,
+            int count,
+            long from,
+            Predicate<Budget> stepAside,
+            Consumer<Result<Boolean>> answer) {
+        long nextOffset() {
+            return baseOffset + count;
+        }
+
+        Retry restFrom(long offset) {
+            return new Retry(batch, baseOffset, count, offset, stepAside, answer);
+        }
+    }
+
+    /** @param rest of the retry after those with a verdict, if the read has ended within it */
+    private record Compared(List<Result<Boolean>> verdicts, Optional<Retry> rest) {
+        static Compared only(Result<Boolean> verdict) {
+            return new Compared(List.of(verdict), Optional.empty());
+        }
+    }
+
+    private static final Result<Boolean> SAME = new Result.Ok<>(true);
 
     private final PartitionReplica partition;
     private final PartitionLog log;
@@ -79,7 +102,7 @@ final class RetryCheck {
      */
     void compare(
             Payload batch, long baseOffset, int count, Predicate<Budget> stepAside, Consumer<Result<Boolean>> answer) {
-        waiting.add(new Retry(batch, baseOffset, count, stepAside, answer));
+        waiting.add(new Retry(batch, baseOffset, count, baseOffset, stepAside, answer));
         step();
     }
 
@@ -96,9 +119,9 @@ final class RetryCheck {
     void step() {
         while (!comparing && (!round.isEmpty() || beginRound())) {
             Retry retry = round.element();
-            long offset = Math.max(retry.baseOffset(), log.startOffset());
+            long offset = Math.max(retry.from(), log.startOffset());
             Optional<ArchiveAccess> archive = partition.replica().context().archive();
-            if (retry.baseOffset() + retry.count() <= offset) {
+            if (retry.nextOffset() <= offset) {
                 round.remove().answer().accept(new Result.Ok<>(true));
             } else if (partition.replica().isBeingReplaced()) {
                 round.remove().answer().accept(new Result.Refused<>(PartitionRefusals.catchingUp(partition.name())));
@@ -142,51 +165,77 @@ final class RetryCheck {
     }
 
     private boolean readFrom(long offset) {
-        List<Retry> asked = List.copyOf(round);
+        List<Retry> asked = round.stream()
+                .takeWhile(retry -> retry.from() >= round.element().from())
+                .toList();
         int maxBytes = asked.size() == 1 ? 0 : PartitionLog.CHUNK_BYTES;
-        boolean isPacked = offset < log.baseFloor();
+        long floor = log.baseFloor();
+        boolean isPacked = offset < floor;
         boolean isVerbatim = isPacked
                 && partition.replica().base().manifest().packsAfter(offset).stream()
                         .limit(1)
                         .anyMatch(Pack::isVerbatim);
         comparing = log.scanAppended(
-                offset, maxBytes, step, chunk -> compare(asked, chunk.batches(), isPacked, isVerbatim), compared -> {
+                offset,
+                maxBytes,
+                step,
+                chunk -> new Result.Ok<>(compare(asked, chunk.batches(), floor, isPacked, isVerbatim)),
+                compared -> {
                     compared.ifOkOrElse(
                             verdicts -> answer(asked, verdicts),
-                            fault -> answer(asked, List.of(new Result.Refused<>(fault))));
+                            fault -> answer(asked, Compared.only(new Result.Refused<>(fault))));
                     comparing = false;
                     step();
                 });
         return comparing;
     }
 
-    private void answer(List<Retry> asked, List<Result<Boolean>> verdicts) {
+    private void answer(List<Retry> asked, Compared compared) {
+        List<Result<Boolean>> verdicts = compared.verdicts();
         for (int at = 0; at < verdicts.size(); at++) {
             // No round begins during a read, so this is the same retry, or the round was abandoned.
             round.poll();
             asked.get(at).answer().accept(verdicts.get(at));
         }
+        if (compared.rest().isPresent() && round.poll() != null) {
+            round.push(compared.rest().get());
+        }
     }
 
     /** Returns the verdicts on the first retries, as far as the originals reach. */
-    private static Result<List<Result<Boolean>>> compare(
-            List<Retry> retries, List<StoredBatch> originals, boolean isPacked, boolean isVerbatim) {
+    private static Compared compare(
+            List<Retry> retries, List<StoredBatch> originals, long floor, boolean isPacked, boolean isVerbatim) {
         if (isPacked && originals.isEmpty()) {
-            return new Result.Ok<>(List.of(new Result.Ok<>(true)));
+            // No batch lies on both sides of the floor.
+            return Compared.only(new Result.Ok<>(retries.get(0).nextOffset() <= floor));
         }
         List<Result<Boolean>> verdicts = new ArrayList<>();
-        for (StoredBatch original : originals) {
-            while (verdicts.size() < retries.size()
-                    && retries.get(verdicts.size()).baseOffset() < original.nextOffset()) {
-                verdicts.add(compare(retries.get(verdicts.size()), original, isPacked, isVerbatim));
+        int first = 0;
+        for (Retry retry : retries) {
+            while (first < originals.size() && originals.get(first).nextOffset() <= retry.baseOffset()) {
+                first++;
             }
+            if (first == originals.size()) {
+                break;
+            }
+            Result<Boolean> verdict = SAME;
+            long reached = retry.from();
+            // Compaction splits batches, so several may have records of one retry.
+            for (int at = first; verdict.equals(SAME) && reached < retry.nextOffset(); at++) {
+                if (at == originals.size()) {
+                    return new Compared(verdicts, Optional.of(retry.restFrom(reached)));
+                }
+                verdict = compare(retry, originals.get(at), isPacked, isVerbatim);
+                reached = originals.get(at).nextOffset();
+            }
+            verdicts.add(verdict);
         }
-        return new Result.Ok<>(verdicts);
+        return new Compared(verdicts, Optional.empty());
     }
 
     /** Runs on a thread for reads, where an exception would fail the replica. */
     private static Result<Boolean> compare(Retry retry, StoredBatch original, boolean isPacked, boolean isVerbatim) {
-        if (isPacked && original.baseOffset() >= retry.baseOffset() + retry.count()) {
+        if (isPacked && original.baseOffset() >= retry.nextOffset()) {
             return new Result.Ok<>(true);
         }
         long skipped = retry.baseOffset() - original.baseOffset();
@@ -194,7 +243,7 @@ final class RetryCheck {
             return new Result.Ok<>(false);
         }
         // Only compaction shortens a batch. Records beyond the end of any other would go uncompared.
-        if (isVerbatim && retry.baseOffset() + retry.count() > original.nextOffset()) {
+        if (isVerbatim && retry.nextOffset() > original.nextOffset()) {
             return new Result.Ok<>(false);
         }
         try {
