@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
@@ -15,6 +16,7 @@ import io.quorate.node.cluster.archive.Receipt;
 import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.testing.MemoryBucket;
 import java.util.List;
 import java.util.Set;
@@ -302,5 +304,52 @@ class BucketCheckTest {
         checked.runOnePass();
 
         assertFalse(checked.bucket.objects.containsKey(key));
+    }
+
+    @Test
+    @DisplayName("reads a successor again if the bucket has refused a deletion for long")
+    void lateDeletion() {
+        create(1, CheckedBucket.NEVER, CheckedBucket.TIERED);
+        String key = fill();
+        String tail = checked.log().only(at -> at.firstIndex() == 1).packsByFirstIndex(0).stream()
+                .map(item -> checked.log().shelf().keyOf(item.name()))
+                .filter(other -> !other.equals(key))
+                .findFirst()
+                .orElseThrow();
+        checked.bucket.beforeDelete = keys -> {
+            if (keys.contains(tail)) {
+                throw new BucketException(ArchiveTrouble.Kind.ABSENT, tail, "is locked", null);
+            }
+        };
+        cluster.run(ArchivedCluster.KEEP_MILLIS * 5 / 4);
+        byte[] intact = checked.flip(key, 100);
+        cluster.run(ArchivedCluster.KEEP_MILLIS / 4);
+
+        checked.bucket.beforeDelete = keys -> {};
+        checked.topic.await("the deletion", () -> !checked.bucket.objects.containsKey(tail));
+
+        assertArrayEquals(intact, checked.bucket.objects.get(key));
+    }
+
+    @Test
+    @DisplayName("reads on past an object that the bucket does not give, and comes back to it")
+    void unreadable() {
+        create(1, CheckedBucket.QUICK, TopicSettings.DEFAULT);
+        String first = fill();
+        checked.write(35);
+        checked.settle();
+        String second =
+                checked.keyOf(checked.log().newestManifest().base().packs().get(1));
+        checked.bucket.failing = first::equals;
+        byte[] intactFirst = checked.flip(first, 100);
+        checked.runOnePass();
+        byte[] intactSecond = checked.flip(second, 100);
+
+        checked.runOnePass();
+        assertArrayEquals(intactSecond, checked.bucket.objects.get(second));
+
+        checked.bucket.failing = key -> false;
+        checked.runOnePass();
+        assertArrayEquals(intactFirst, checked.bucket.objects.get(first));
     }
 }

@@ -13,6 +13,7 @@ import io.quorate.node.api.ReadSpec.From.Offset;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.bucket.PackCache;
 import java.util.ArrayList;
@@ -135,5 +136,25 @@ class JoinedPacksTest {
         topic.files.await("the mended pack", () -> Arrays.equals(lost, archived.bucket.objects.get(key)));
         cluster.run(PackCache.PAUSE_MILLIS);
         assertRecords();
+    }
+
+    @Test
+    @DisplayName("are mended, and not deleted, while only older manifests name them")
+    void damagedParts() {
+        fill(1);
+        List<String> parts = keys().subList(keys().size() - 5, keys().size());
+        addPack();
+        topic.files.await("the join", () -> held().packs().size() == 1);
+        cluster.node(1).kill();
+        cluster.node(1).checks = new ArchiveSetup.Checks(32_000, 1 << 30);
+        parts.forEach(key -> archived.bucket.objects.get(key)[100] ^= 1);
+        List<String> deleted = new ArrayList<>();
+        archived.bucket.beforeDelete = deleted::addAll;
+
+        cluster.node(1).start();
+        cluster.run(40_000);
+
+        assertEquals(List.of(), parts.stream().filter(deleted::contains).toList());
+        assertEquals(List.of(), archived.faults());
     }
 }

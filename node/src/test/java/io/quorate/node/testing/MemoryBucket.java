@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** A bucket in memory that fails on demand. */
@@ -26,6 +27,9 @@ public final class MemoryBucket implements Bucket {
 
     /** The keys that cannot be reached. */
     public volatile Predicate<String> failing = key -> false;
+
+    /** Runs before each deletion, and may throw. */
+    public volatile Consumer<List<String>> beforeDelete = keys -> {};
 
     /** Runs before each copy, and may throw. */
     public volatile Runnable beforeCopy = () -> {};
@@ -128,6 +132,7 @@ public final class MemoryBucket implements Bucket {
 
     @Override
     public void delete(List<String> keys) {
+        beforeDelete.accept(keys);
         check(keys.get(0));
         keys.forEach(objects::remove);
     }

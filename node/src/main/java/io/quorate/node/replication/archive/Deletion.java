@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -24,6 +25,10 @@ final class Deletion {
     private final BucketShelf shelf;
     private final FolderCheck check;
     private final Errand errand;
+    private final Replica replica;
+
+    /** Successors may rot, so a proof lasts only for the usual time between two deletions. */
+    private final long proofNanos;
 
     private String oldest = "";
     private Set<StepName> held = Set.of();
@@ -32,9 +37,13 @@ final class Deletion {
     /** A bucket that refuses deletions must not be read again for each attempt. */
     private boolean isProved;
 
+    private long provedNanos;
+
     Deletion(Archive node, Leadership leader, Replica replica, FolderCheck check) {
         this.shelf = leader.shelf();
         this.check = check;
+        this.replica = replica;
+        this.proofNanos = TimeUnit.MILLISECONDS.toNanos(node.setup().deletionMillis());
         this.errand = new Errand(node, leader, replica, node.deletions(), this::run);
     }
 
@@ -113,9 +122,18 @@ final class Deletion {
                 .toList();
     }
 
+    private long nowNanos() {
+        return replica.context().loop().clock().nanoTime();
+    }
+
     private void prove(Plan plan) {
-        ObjectReading reading = new ObjectReading(shelf, isProved ? List.of() : plan.successors());
+        if (isProved && nowNanos() - provedNanos < proofNanos) {
+            delete(plan);
+            return;
+        }
+        ObjectReading reading = new ObjectReading(shelf, plan.successors());
         errand.read(reading, () -> {
+            provedNanos = nowNanos();
             isProved = reading.faults().isEmpty();
             if (isProved) {
                 delete(plan);
@@ -130,6 +148,10 @@ final class Deletion {
     }
 
     private void delete(Plan plan) {
+        if (check.isLatestFlawed()) {
+            errand.end();
+            return;
+        }
         errand.call(
                 () -> {
                     shelf.delete(plan.obsolete());

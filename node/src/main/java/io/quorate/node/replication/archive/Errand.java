@@ -66,14 +66,20 @@ final class Errand {
 
     /** @param work may run several times */
     <T> void call(Supplier<T> work, Consumer<T> then) {
-        call(work, then, 1);
+        call(work, then, () -> {});
     }
 
-    private <T> void call(Supplier<T> work, Consumer<T> then, int attempt) {
+    /** @param onFailed runs if this call makes the series begin anew */
+    <T> void call(Supplier<T> work, Consumer<T> then, Runnable onFailed) {
+        call(work, then, onFailed, 1);
+    }
+
+    private <T> void call(Supplier<T> work, Consumer<T> then, Runnable onFailed, int attempt) {
         leader.onBucket(work, result -> whileLeading(() -> then.accept(result)), fault -> {
             if (fault instanceof BucketException && attempt < ATTEMPTS) {
-                after(RETRY_MILLIS, () -> call(work, then, attempt + 1));
+                after(RETRY_MILLIS, () -> call(work, then, onFailed, attempt + 1));
             } else {
+                onFailed.run();
                 fail(fault);
             }
         });

@@ -11,6 +11,7 @@ import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.log.Payload;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -80,9 +81,25 @@ final class Mending {
             mendSnapshot(object);
         } else if (object.row().isPresent()) {
             mendPack(object, object.row().get());
-        } else {
+        } else if (flaw.isHole()) {
             mendEntries(flaw);
+        } else {
+            errand.call(
+                    () -> olderRowOf(object),
+                    row -> row.ifPresentOrElse(pack -> mendPack(object, pack), () -> mendEntries(flaw)));
         }
+    }
+
+    /** A part of a joined pack looks like a pack of the tail, but the first kept manifest since its step names it. Blocks. */
+    private Optional<Pack> olderRowOf(ArchivedObject object) {
+        return inventory.log().manifests().stream()
+                .filter(item -> item.at().step().compareTo(object.at().step()) >= 0
+                        && inventory.keeps(item.at().step()))
+                .min(Comparator.comparing(item -> item.at().step()))
+                .flatMap(item -> ObjectReading.unlessLost(() -> ArchiveManifest.get(shelf, item.name())))
+                .flatMap(older -> older.base().packs().stream()
+                        .filter(pack -> pack.location().equals(Optional.of(object.at())))
+                        .findFirst());
     }
 
     /** @param work returns whether it has changed the folder */

@@ -83,6 +83,11 @@ public final class ObjectReading {
         return unread.isEmpty();
     }
 
+    /** The object at which the reading stands. */
+    Optional<ArchivedObject> current() {
+        return Optional.ofNullable(unread.peek());
+    }
+
     /** The objects so far that are missing or damaged. */
     public Map<ArchivedObject, ArchiveTrouble.Kind> faults() {
         return faults;

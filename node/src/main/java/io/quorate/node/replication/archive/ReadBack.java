@@ -7,10 +7,13 @@ import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.replica.Replica;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * Reads each object of a group once in each pass, at a limited rate, and tells the {@link FolderCheck} which ones fail.
@@ -25,6 +28,12 @@ final class ReadBack {
     private final Replica replica;
     private final FolderCheck check;
     private final Errand errand;
+
+    /**
+     * The objects that the bucket has failed to give. They come last, so that they hold up no other. One that only an
+     * older manifest names has the step of that manifest.
+     */
+    private final Map<ArchivedObject, Optional<StepName>> postponed = new LinkedHashMap<>();
 
     /** The last slot whose objects are read. */
     private long doneSlot;
@@ -91,19 +100,27 @@ final class ReadBack {
                 errand,
                 inventory -> errand.call(() -> inventory.needs(List.of()), needs -> {
                     Map<ArchivedObject, StepName> neededBy = new LinkedHashMap<>();
-                    ObjectReading reading = new ObjectReading(
-                            shelf,
-                            needs.values().stream()
-                                    .map(Inventory.Need::object)
-                                    .filter(object -> isDue(object, slot))
-                                    .toList(),
-                            older -> {
-                                List<ArchivedObject> own = addedBy(older, inventory, needs);
-                                own.forEach(object -> neededBy.putIfAbsent(
-                                        object, older.base().name()));
-                                return own;
-                            });
-                    readOn(reading, neededBy, slot);
+                    postponed.entrySet().removeIf(each -> !each.getValue()
+                            .map(inventory::keeps)
+                            .orElse(needs.containsKey(each.getKey().name())));
+                    postponed.forEach((object, by) -> by.ifPresent(step -> neededBy.put(object, step)));
+                    Set<ArchivedObject> last = new LinkedHashSet<>(postponed.keySet());
+                    Function<ArchiveManifest, List<ArchivedObject>> further = older -> {
+                        List<ArchivedObject> own = addedBy(older, inventory, needs);
+                        own.forEach(object ->
+                                neededBy.putIfAbsent(object, older.base().name()));
+                        return own.stream()
+                                .filter(object -> !last.contains(object))
+                                .toList();
+                    };
+                    List<ArchivedObject> due = needs.values().stream()
+                            .map(Inventory.Need::object)
+                            .filter(object -> isDue(object, slot) && !last.contains(object))
+                            .toList();
+                    readOn(new ObjectReading(shelf, due, further), neededBy, () -> {
+                        doneSlot = slot;
+                        readPostponed(further, neededBy);
+                    });
                 }));
     }
 
@@ -129,19 +146,41 @@ final class ReadBack {
                 .toList();
     }
 
-    private void readOn(ObjectReading reading, Map<ArchivedObject, StepName> neededBy, long slot) {
-        if (reading.isDone()) {
-            doneSlot = slot;
+    private void readPostponed(
+            Function<ArchiveManifest, List<ArchivedObject>> further, Map<ArchivedObject, StepName> neededBy) {
+        if (postponed.isEmpty()) {
             errand.end();
             return;
         }
-        errand.call(reading::readOn, bytes -> {
-            for (ArchivedObject object : reading.faults().keySet()) {
-                Optional.ofNullable(neededBy.get(object))
-                        .ifPresentOrElse(step -> check.suspect(object, step), () -> check.suspect(object.name()));
-            }
-            reading.faults().clear();
-            errand.after(1_000 * bytes / settings.bytesPerSecond(), () -> readOn(reading, neededBy, slot));
+        ArchivedObject object = postponed.keySet().iterator().next();
+        readOn(new ObjectReading(shelf, List.of(object), further), neededBy, () -> {
+            postponed.remove(object);
+            readPostponed(further, neededBy);
         });
+    }
+
+    private void readOn(ObjectReading reading, Map<ArchivedObject, StepName> neededBy, Runnable then) {
+        if (reading.isDone()) {
+            then.run();
+            return;
+        }
+        errand.call(
+                reading::readOn,
+                bytes -> {
+                    report(reading, neededBy);
+                    errand.after(1_000 * bytes / settings.bytesPerSecond(), () -> readOn(reading, neededBy, then));
+                },
+                () -> reading.current().ifPresent(object -> {
+                    postponed.remove(object);
+                    postponed.put(object, Optional.ofNullable(neededBy.get(object)));
+                }));
+    }
+
+    private void report(ObjectReading reading, Map<ArchivedObject, StepName> neededBy) {
+        for (ArchivedObject object : reading.faults().keySet()) {
+            Optional.ofNullable(neededBy.get(object))
+                    .ifPresentOrElse(step -> check.suspect(object, step), () -> check.suspect(object.name()));
+        }
+        reading.faults().clear();
     }
 }
