@@ -7,6 +7,7 @@ import io.quorate.cli.output.TextBytes;
 import io.quorate.internal.v1.RestoreOrder;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.restore.ClusterRestore;
+import io.quorate.node.cluster.restore.Folder;
 import io.quorate.node.cluster.restore.Loss;
 import io.quorate.node.cluster.restore.RestoredTopic;
 import io.quorate.node.replication.group.GroupName;
@@ -90,6 +91,10 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
                             .map(names -> "; these are known to be behind: " + names)
                             .orElse(""));
         }
+        listed(restore.foldersWithLaterUsers().stream().map(Folder::name).toList())
+                .ifPresent(names -> warnings.add("users and their rights come from the folder "
+                        + restore.folderOfUsers().name()
+                        + "; revoke again what was revoked in these folders, which were written later: " + names));
         if (restore.reusesId()) {
             warnings.add("the archive has a cluster " + restore.order().getClusterId()
                     + " already, and a later restore of that id may choose this fork; give the fork a new id");

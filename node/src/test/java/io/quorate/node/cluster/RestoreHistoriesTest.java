@@ -137,6 +137,25 @@ class RestoreHistoriesTest {
         check(1, Optional.empty());
     }
 
+    @Test
+    @DisplayName("names a history that has outlived the one from which the users come")
+    void laterUsers() {
+        restore(first, rounds.get(0), true);
+        round();
+        first.kill();
+        round();
+
+        ClusterRestore early = plan(new SimulatedDisk(1), Optional.empty(), Optional.of(rounds.get(0)));
+        ClusterRestore late = plan(new SimulatedDisk(1), Optional.of(all.get(1).name()), Optional.empty());
+
+        assertEquals(
+                List.of(late.order().getFolder()),
+                early.foldersWithLaterUsers().stream()
+                        .map(folder -> folder.id())
+                        .toList());
+        assertEquals(List.of(), late.foldersWithLaterUsers());
+    }
+
     private List<History> running() {
         return all.stream().filter(History::isUp).toList();
     }

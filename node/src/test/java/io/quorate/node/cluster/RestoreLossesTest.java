@@ -387,6 +387,42 @@ class RestoreLossesTest {
         assertTrue(cure.startsWith("choose a time from " + whole + " on; or bring back"), cure);
     }
 
+    @Test
+    @DisplayName("names damage so soon after the time that a clock which is ahead may have stamped it")
+    void damageWithinSkew() {
+        found(1);
+        source.awaitReceipt();
+        append(LEDGER, 1);
+        source.cluster.run(100);
+        long millis = source.cluster.currentTimeMillis() - 50;
+        append(LEDGER, 9);
+        awaitFullPack();
+        flip(firstPackOf(LEDGER), 5 * PADDING.length());
+
+        assertTrue(refusal(Optional.of(millis)).getMessage().contains("ledger/0 lacks"));
+    }
+
+    @Test
+    @DisplayName("of a topic to a time in a former folder does not need the registry in the present one")
+    void topicBeforeDamagedRegistry() {
+        found(1);
+        append(LEDGER, 2);
+        long millis = source.awaitReceipt().getUntilMs();
+        source.awaitReceipt();
+        ArchivedCluster machines = restore(RestoreRequest.Reach.EXACT).machines();
+        String registry = machines.log(GroupName.METADATA.groupId()).shelf().keyOf("");
+        List.copyOf(bucket.objects.keySet()).stream()
+                .filter(key -> key.startsWith(registry))
+                .forEach(key -> flip(key, 20));
+        TopicRestore.Request request =
+                new TopicRestore.Request("ledger", "earlier", millis, TopicSettings.Change.NONE, true);
+
+        VirtualCluster.Answer<TopicRestore> answer = machines.cluster.askMetadataLeader(
+                "a restore", (leader, then) -> leader.api().restoreTopic(request, then));
+
+        assertTrue(answer.value().plan().get(1).contains("offsets: 2,"), answer.value()::toString);
+    }
+
     /** A partition loses its only node after two records of the ledger. Returns a time between the fifth and the sixth of twelve. */
     private long stall() {
         found(3);
@@ -428,6 +464,9 @@ class RestoreLossesTest {
         assertTrue(usual.partitionsWithMore() > 0);
         assertTrue(refusal(at).cure().contains("--past-receipt"));
         assertEquals(5, ledgerOf(plan(at, past)));
+        assertTrue(assertThrows(RecoveryRefusedException.class, () -> plan(at.map(millis -> millis + 86_400_000), past))
+                .getMessage()
+                .contains("is in the future"));
         assertEquals(
                 List.of("scratch/0"),
                 restore(past).plan().behind().stream().map(GroupName::label).toList());

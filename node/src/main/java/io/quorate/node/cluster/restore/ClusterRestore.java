@@ -186,6 +186,14 @@ public final class ClusterRestore {
                 .or(request::source)
                 .or(() -> ownId(histories, request));
         Folder folder = histories.choose(source, at, request.reach().isPastReceipt());
+        // This machine's clock may be behind those of the source.
+        if (begun.isEmpty()
+                && at.orElse(0) > Math.max(nowMillis, folder.untilMillis())
+                && at.orElse(0) > histories.lastEntryMillis(folder)) {
+            throw new RecoveryRefusedException(
+                    "the time " + Instant.ofEpochMilli(at.orElse(0)) + " is in the future",
+                    "choose a time up to " + Instant.ofEpochMilli(nowMillis) + ", or leave out --at");
+        }
         return refusingDamage(folder, () -> {
             boolean takesAll = request.reach().isPastReceipt() && request.at().isEmpty();
             RestorePoint point = RestorePoint.find(
@@ -235,6 +243,14 @@ public final class ClusterRestore {
     /** The folder from which the users and their rights come. */
     public Folder folderOfUsers() {
         return latest;
+    }
+
+    /** The source's folders that were written after {@link #folderOfUsers}. They may have revoked rights that it has. */
+    public List<Folder> foldersWithLaterUsers() {
+        return lives.stream()
+                .filter(life -> life.clusterId().equals(latest.clusterId())
+                        && life.last().getWrittenMs() > latest.last().getWrittenMs())
+                .toList();
     }
 
     /** Empty unless the request accepts them. */

@@ -99,7 +99,9 @@ final class Holdings {
                 .mapToLong(Receipt::untilMillis)
                 .filter(millis -> millis <= before - Receipt.SKEW_MILLIS)
                 .reduce(0, Math::max);
-        return Stream.of(Stream.of(before, receipted), Stream.of(after, folder.untilMillis()))
+        return Stream.of(
+                        Stream.of(before, before - Receipt.SKEW_MILLIS, receipted),
+                        Stream.of(after, folder.untilMillis()))
                 .flatMap(times -> times.filter(this::isWhole).findFirst().stream())
                 .distinct()
                 .toList();

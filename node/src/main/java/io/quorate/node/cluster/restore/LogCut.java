@@ -175,7 +175,9 @@ final class LogCut {
         nearCut = log.only(at -> at.lastIndex() >= start.near().snapshotIndex() && at.firstIndex() <= visited.index());
         long needed = vouched.map(ArchivedEnd::getIndex).orElseGet(() -> knownEndOf(listed));
         hasMore = listed.highestIndex() > needed;
-        if (reach < index || (reach < needed && stampMillis <= atMillis)) {
+        // By a clock that is ahead, the unread entries may belong to a transaction that had committed by the time.
+        boolean mayLackCauses = ofTail.isPresent() && reach < needed && mayBeCause();
+        if (reach < index || (reach < needed && stampMillis <= atMillis) || mayLackCauses) {
             Optional<StorageException> fault = ofStart.or(() -> ofTail);
             if (!terms.takesShortLogs()) {
                 throw ofStart.or(() -> ofTail.filter(BucketException.class::isInstance))
@@ -239,8 +241,9 @@ final class LogCut {
 
     private RecoveryRefusedException refusal(ArchivedLog log, long reach, Optional<StorageException> fault) {
         List<String> times = new ArrayList<>();
-        if (stampMillis > folder.fromMillis()) {
-            times.add("before " + Instant.ofEpochMilli(stampMillis));
+        long wholeMillis = stampMillis - (fault.isPresent() ? Receipt.SKEW_MILLIS : 0);
+        if (wholeMillis > folder.fromMillis()) {
+            times.add("before " + Instant.ofEpochMilli(wholeMillis));
         }
         wholeAgainMillis(log, reach).ifPresent(millis -> times.add("from " + Instant.ofEpochMilli(millis) + " on"));
         return new RecoveryRefusedException(

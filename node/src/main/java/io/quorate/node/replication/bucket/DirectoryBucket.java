@@ -95,6 +95,11 @@ public final class DirectoryBucket implements Bucket {
                 return bytes.array();
             } catch (NoSuchFileException missing) {
                 requireRoot();
+                // A former folder that was removed leaves others. A missing receipt tells a node of a lost folder.
+                if (!key.contains("/" + BucketShelf.RECEIPTS + "/")
+                        && disk.list(root).isEmpty()) {
+                    requireMount(key);
+                }
                 throw new BucketException(Kind.MISSING, key, "is missing in " + root, null);
             }
         });

@@ -97,6 +97,20 @@ class DirectoryBucketTest extends BucketContract {
     }
 
     @Test
+    @DisplayName("tells a lost mount from a removed folder when it reads a pack")
+    void readsEmptyMountPoint(@TempDir Path elsewhere) throws IOException {
+        put("a/1/pack", bytes(3));
+        bucket.get("a/1/pack", 0, 1);
+        Files.move(root.resolve("a"), elsewhere.resolve("a"));
+
+        assertFails(Kind.ABSENT, () -> bucket.get("a/1/pack", 0, 1));
+        assertFails(Kind.MISSING, () -> bucket.get("a/receipts/1", 0, 1));
+
+        put("b/1/pack", bytes(3));
+        assertFails(Kind.MISSING, () -> bucket.get("a/1/pack", 0, 1));
+    }
+
+    @Test
     @DisplayName("keeps one whole object if two nodes write the same key at once")
     void shared() {
         try (Shelf.Upload first = bucket.put("a/object");

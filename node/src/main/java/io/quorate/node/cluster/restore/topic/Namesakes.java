@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.restore.topic;
 
 import io.quorate.internal.v1.StoredRestore;
+import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicRestore;
 import io.quorate.node.cluster.metadata.TopicState;
@@ -9,6 +10,7 @@ import io.quorate.node.cluster.restore.Folder;
 import io.quorate.node.cluster.restore.RegistryHistory;
 import io.quorate.node.cluster.restore.RegistryHistory.Deleted;
 import io.quorate.node.cluster.restore.RestorePoint;
+import io.quorate.node.replication.bucket.BucketException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -53,9 +55,7 @@ final class Namesakes {
     void add(Folder folder, long untilMillis) {
         lives.add(folder);
         // The registry's log is older than its folder, so it may tell of a deletion whose records a former folder has.
-        RegistryHistory.deletedTopics(folder).stream()
-                .filter(gone -> !deleted.contains(gone))
-                .forEach(deleted::add);
+        deletionsIn(folder).stream().filter(gone -> !deleted.contains(gone)).forEach(deleted::add);
         deleted.sort(Comparator.comparingLong(Deleted::millis).reversed());
         boolean hasTime = request.atMillis() != 0;
         deleted.stream()
@@ -77,6 +77,19 @@ final class Namesakes {
                     .ifPresent(topic -> add(
                             new Found(topic, atMillis, false, () -> point),
                             point.registry().restores().of(topic.name())));
+        }
+    }
+
+    /** Damage in a folder that began after the time must not refuse what a former folder has. */
+    private List<Deleted> deletionsIn(Folder folder) {
+        try {
+            return RegistryHistory.deletedTopics(folder);
+        } catch (StorageException fault) {
+            boolean isLater = request.atMillis() != 0 && request.atMillis() < folder.fromMillis();
+            if (isLater && Copier.isOfOneObject(BucketException.kindOf(fault))) {
+                return List.of();
+            }
+            throw fault;
         }
     }
 
