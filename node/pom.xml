@@ -18,6 +18,7 @@
     <module>protocol</module>
     <module>transactions</module>
     <module>groups</module>
+    <module>queues</module>
     <module>archive</module>
     <module>server</module>
   </modules>
@@ -52,6 +53,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-node-groups</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-node-queues</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -58,6 +58,7 @@ class ArchitectureTest {
             "io.quorate.node.protocol..",
             "io.quorate.node.transactions..",
             "io.quorate.node.groups..",
+            "io.quorate.node.queues..",
             "io.quorate.node.archive..",
             "io.quorate.node.server..");
 

@@ -193,7 +193,10 @@ public enum Feature {
     PAGES_OF_GROUPS(4),
 
     /** A partition's state has the next sequences of the producers with transactions that it has forgotten. */
-    KEPT_SEQUENCES(4);
+    KEPT_SEQUENCES(4),
+
+    /** The registry has queues. A partition with a queue has further commands, and its state has their rows. */
+    QUEUES(4);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =
