@@ -73,6 +73,7 @@ class ArchitectureTest {
             "replica",
             "timestamps",
             "transaction",
+            "queue",
             "partition",
             "keys",
             "archive",

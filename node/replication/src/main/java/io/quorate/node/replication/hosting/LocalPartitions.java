@@ -15,11 +15,17 @@ import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.RecordSearch;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TransactionRef;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.keys.LatestValues;
 import io.quorate.node.replication.partition.PartitionReplica;
+import io.quorate.node.replication.queue.DeadRecords;
+import io.quorate.node.replication.queue.Delivery;
+import io.quorate.node.replication.queue.LockRequest;
+import io.quorate.node.replication.queue.QueueFigures;
+import io.quorate.node.replication.queue.Settlement;
 import io.quorate.node.replication.transaction.TransactionEnd;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
@@ -104,5 +110,38 @@ public record LocalPartitions(LocalReplicas replicas, LatestValues values) imple
 
     private Result<PartitionReplica> find(GroupName name) {
         return replicas.find(name).map(hosted -> ((HostedPartition) hosted).partition());
+    }
+
+    @Override
+    public void lock(GroupName name, LockRequest request, Consumer<Result<Delivery>> answer) {
+        answer.accept(new Result.Refused<>(Refusal.internalError()));
+    }
+
+    @Override
+    public void settle(
+            GroupName name, String queue, List<Settlement> settlements, Consumer<Result<List<Boolean>>> answer) {
+        answer.accept(new Result.Refused<>(Refusal.internalError()));
+    }
+
+    @Override
+    public void awaitWork(GroupName name, String queue, long timeoutMillis, Consumer<Result<Boolean>> answer) {
+        answer.accept(new Result.Refused<>(Refusal.internalError()));
+    }
+
+    @Override
+    public void readDead(
+            GroupName name, String queue, int maxRecords, int maxBytes, Consumer<Result<DeadRecords>> answer) {
+        answer.accept(new Result.Refused<>(Refusal.internalError()));
+    }
+
+    @Override
+    public void dropDead(
+            GroupName name, String queue, long epoch, List<Long> offsets, Consumer<Result<Boolean>> answer) {
+        answer.accept(new Result.Refused<>(Refusal.internalError()));
+    }
+
+    @Override
+    public void syncQueues(GroupName name, Consumer<Result<List<QueueFigures>>> answer) {
+        answer.accept(new Result.Refused<>(Refusal.internalError()));
     }
 }

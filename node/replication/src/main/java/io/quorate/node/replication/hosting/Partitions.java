@@ -19,6 +19,12 @@ import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TransactionRef;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.queue.DeadRecords;
+import io.quorate.node.replication.queue.Delivery;
+import io.quorate.node.replication.queue.LockRequest;
+import io.quorate.node.replication.queue.QueueFigures;
+import io.quorate.node.replication.queue.QueueRegistry;
+import io.quorate.node.replication.queue.Settlement;
 import io.quorate.node.replication.transaction.TransactionEnd;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
@@ -67,4 +73,32 @@ public interface Partitions {
 
     /** This alone also takes the partition of a coordinator. */
     void acceptLoss(GroupName name, Set<Integer> gone, Consumer<Result<LostRecords>> answer);
+
+    // ---- queues. Only the leader serves them. It refuses a queue that it does not know with NO_LEADER, because its
+    // view of
+    // the registry may lag. So the caller looks the queue up first.
+
+    /** Locks records that are due. It waits briefly for the disk, but never for work. An empty answer costs no commit. */
+    void lock(GroupName name, LockRequest request, Consumer<Result<Delivery>> answer);
+
+    /**
+     * Answers for each settlement whether it held for all its records; false means that a lock was lost. The records whose locks
+     * held are settled either way. A {@link #lock} later in the same turn sees the effect, and shares the commit.
+     */
+    void settle(GroupName name, String queue, List<Settlement> settlements, Consumer<Result<List<Boolean>>> answer);
+
+    /**
+     * Answers true as soon as a {@link #lock} would get a record, and false after the timeout. It locks nothing, and all who wait
+     * are woken. It cannot be cancelled, so a node's workers should share one such request.
+     */
+    void awaitWork(GroupName name, String queue, long timeoutMillis, Consumer<Result<Boolean>> answer);
+
+    /** The same records come again until they are {@linkplain #dropDead dropped}. The limits are those of a {@link LockRequest}. */
+    void readDead(GroupName name, String queue, int maxRecords, int maxBytes, Consumer<Result<DeadRecords>> answer);
+
+    /** Finishes dead records whose letters are stored. */
+    void dropDead(GroupName name, String queue, long epoch, List<Long> offsets, Consumer<Result<Boolean>> answer);
+
+    /** Makes the leader look at its {@link QueueRegistry} now. Answers with committed figures of all the partition's queues. */
+    void syncQueues(GroupName name, Consumer<Result<List<QueueFigures>>> answer);
 }

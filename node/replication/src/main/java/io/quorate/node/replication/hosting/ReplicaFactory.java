@@ -13,6 +13,8 @@ import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.partition.ByteLimits;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionReplica;
+import io.quorate.node.replication.queue.DeadRecords;
+import io.quorate.node.replication.queue.QueueRegistry;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.replication.transaction.TransactionCoordinators;
 import io.quorate.raft.Prng;
@@ -67,6 +69,10 @@ public final class ReplicaFactory {
     public TransactionCoordinators transactions() {
         return coordinators;
     }
+
+    public void findQueuesIn(QueueRegistry registry) {}
+
+    public void reportDeadRecordsTo(DeadRecords.Listener listener) {}
 
     public void limitBytes(ByteLimits limits) {
         this.limits = limits;

@@ -10,6 +10,7 @@ import io.quorate.node.replication.group.RaftFacts;
 import io.quorate.node.replication.partition.GenerationLookup;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.replication.partition.TimeLookup;
+import io.quorate.node.replication.queue.QueueFigures;
 import io.quorate.node.replication.replica.ReadBarrier;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
@@ -111,6 +112,11 @@ public final class ReplicaReports {
     /** Empty unless the replica is open, and has a transaction open. */
     public Optional<ClusterView.TransactionView> oldestTransaction(long groupId) {
         return open(groupId).flatMap(HostedReplica::oldestTransaction);
+    }
+
+    /** By name. Empty unless the replica leads. The figures include changes that are not committed yet. */
+    public List<QueueFigures> queues(long groupId) {
+        return List.of();
     }
 
     /** Empty unless the replica is open. */

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.queue;
+
+/**
+ * The state of one queue in one partition, as its leader sees it. Each row is ready, delayed, blocked, locked or dead.
+ *
+ * @param firstUnfinished all records below this offset are finished. Kafka calls it the start offset
+ * @param cursor the queue has not looked at the records from this offset on
+ * @param stableOffset the cursor stops here; below the end while a transaction is open
+ * @param ready rows that only wait for a worker
+ * @param delayed rows that wait for their schedule or back-off
+ * @param blocked rows that wait for an earlier record with their key
+ * @param dead rows that wait for their dead letters
+ * @param room the cursor stops while the queue has this many rows
+ * @param oldestMillis the cluster's time since which the oldest due record has waited for a worker; 0 if none is known
+ * @param nextDueMillis the cluster's time at which the next delayed row is due; 0 if there is none
+ * @param firstDeliveries of the first unfinished record
+ * @param idleMillis since a worker last asked this leader, or since it leads; 0 while a worker waits
+ */
+public record QueueFigures(
+        String queue,
+        long epoch,
+        long firstUnfinished,
+        long cursor,
+        long stableOffset,
+        long endOffset,
+        int ready,
+        int delayed,
+        int blocked,
+        int locked,
+        int dead,
+        int room,
+        long oldestMillis,
+        long nextDueMillis,
+        int firstDeliveries,
+        long idleMillis,
+        Totals totals) {
+    /**
+     * Counts of records since the epoch began. They survive elections.
+     *
+     * @param redelivered deliveries after a record's first
+     * @param died with or without a dead letter
+     * @param discarded those that died, and got no dead letter
+     * @param lost unfinished when retention or a trim deleted them. Beyond the cursor, each offset counts
+     * @param lastLossMillis the cluster's time; 0 without a loss
+     */
+    public record Totals(long accepted, long redelivered, long died, long discarded, long lost, long lastLossMillis) {
+        public static final Totals NONE = new Totals(0, 0, 0, 0, 0, 0);
+    }
+
+    public int rows() {
+        return ready + delayed + blocked + locked + dead;
+    }
+
+    /** The offsets beyond the cursor. Some may be holes, or scheduled. */
+    public long unread() {
+        return Math.max(0, endOffset - cursor);
+    }
+
+    public long lag() {
+        return rows() + unread();
+    }
+}

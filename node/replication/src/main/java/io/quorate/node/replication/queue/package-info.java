@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/**
+ * What does a partition know about its queues, and what can others ask it?
+ *
+ * <p>Read {@link io.quorate.node.replication.queue.Delivery} first.
+ */
+@NullMarked
+package io.quorate.node.replication.queue;
+
+import org.jspecify.annotations.NullMarked;
