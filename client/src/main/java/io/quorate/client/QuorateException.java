@@ -90,6 +90,9 @@ public final class QuorateException extends RuntimeException {
         INVALID_TRANSACTION_STATE,
         OLD_CONNECTION,
         ARCHIVE_UNAVAILABLE,
+        UNKNOWN_QUEUE,
+        QUEUE_EXISTS,
+        LOCK_LOST,
         /** A reason that this client does not know, from a newer cluster. {@link #reason()} names it. */
         OTHER;
 

@@ -37,6 +37,7 @@ public final class ExitCode {
                     "TOPIC_RECREATED",
                     "UNKNOWN_NODE",
                     "UNKNOWN_GROUP",
+                    "UNKNOWN_QUEUE",
                     "UNKNOWN_TRANSACTION" -> NOT_FOUND;
             case "TOPIC_EXISTS",
                     "FENCED",
@@ -55,6 +56,8 @@ public final class ExitCode {
                     "UNKNOWN_MEMBER",
                     "MEMBER_FENCED",
                     "NOT_OWNER",
+                    "QUEUE_EXISTS",
+                    "LOCK_LOST",
                     "GROUP_NOT_EMPTY",
                     "GROUP_CONFLICT",
                     "TRANSACTION_ABORTED",

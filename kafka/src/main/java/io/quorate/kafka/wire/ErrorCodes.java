@@ -35,11 +35,12 @@ public final class ErrorCodes {
             case UNKNOWN_NODE -> Errors.INVALID_REPLICA_ASSIGNMENT;
             case CHANGE_REFUSED, LIMIT_REACHED, FORBIDDEN -> Errors.POLICY_VIOLATION;
             case FEATURE_NOT_ENABLED -> Errors.UNSUPPORTED_VERSION;
-            case UNKNOWN_GROUP -> Errors.GROUP_ID_NOT_FOUND;
+            case LOCK_LOST -> Errors.INVALID_RECORD_STATE;
+            case UNKNOWN_GROUP, UNKNOWN_QUEUE -> Errors.GROUP_ID_NOT_FOUND;
             case UNKNOWN_MEMBER -> Errors.UNKNOWN_MEMBER_ID;
             case MEMBER_FENCED, NOT_OWNER -> Errors.ILLEGAL_GENERATION;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
-            case GROUP_CONFLICT -> Errors.INCONSISTENT_GROUP_PROTOCOL;
+            case GROUP_CONFLICT, QUEUE_EXISTS -> Errors.INCONSISTENT_GROUP_PROTOCOL;
             case REBALANCING -> Errors.REBALANCE_IN_PROGRESS;
             // Only a producer gets this answer. It retries, and its connection ends within a second.
             case UNAUTHENTICATED -> Errors.NOT_LEADER_OR_FOLLOWER;

@@ -65,7 +65,10 @@ public record Refusal(Reason reason, String message, Map<String, String> metadat
         TRANSACTION_PENDING,
         INVALID_TRANSACTION_STATE,
         OLD_CONNECTION,
-        ARCHIVE_UNAVAILABLE
+        ARCHIVE_UNAVAILABLE,
+        UNKNOWN_QUEUE,
+        QUEUE_EXISTS,
+        LOCK_LOST
     }
 
     public Refusal {

@@ -122,7 +122,7 @@ public final class Action {
         return object.isPresent();
     }
 
-    Action charged(Charge charge) {
+    public Action charged(Charge charge) {
         return with(new Kind(kind.name(), charge, kind.audience(), kind.lasts()));
     }
 

@@ -221,6 +221,7 @@ public final class ErrorMapping {
                     UNKNOWN_MEMBER,
                     MEMBER_FENCED,
                     NOT_OWNER,
+                    LOCK_LOST,
                     GROUP_NOT_EMPTY,
                     GROUP_CONFLICT -> Status.Code.FAILED_PRECONDITION;
             case NO_LEADER,
@@ -232,9 +233,14 @@ public final class ErrorMapping {
                     OLD_CONNECTION,
                     ARCHIVE_UNAVAILABLE -> Status.Code.UNAVAILABLE;
             case OUT_OF_SEQUENCE, OFFSET_CONFLICT, REBALANCING, TRANSACTION_ABORTED -> Status.Code.ABORTED;
-            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, TOPIC_RECREATED, UNKNOWN_NODE, UNKNOWN_GROUP, UNKNOWN_TRANSACTION ->
-                Status.Code.NOT_FOUND;
-            case TOPIC_EXISTS -> Status.Code.ALREADY_EXISTS;
+            case UNKNOWN_TOPIC,
+                    UNKNOWN_PARTITION,
+                    TOPIC_RECREATED,
+                    UNKNOWN_NODE,
+                    UNKNOWN_GROUP,
+                    UNKNOWN_QUEUE,
+                    UNKNOWN_TRANSACTION -> Status.Code.NOT_FOUND;
+            case TOPIC_EXISTS, QUEUE_EXISTS -> Status.Code.ALREADY_EXISTS;
             case INVALID_ARGUMENT, RECORD_TOO_LARGE, CORRUPT_BATCH -> Status.Code.INVALID_ARGUMENT;
             case OVERLOADED, DISK_FULL, LIMIT_REACHED, QUOTA_EXCEEDED -> Status.Code.RESOURCE_EXHAUSTED;
             case TRIMMED, BEYOND_TAIL -> Status.Code.OUT_OF_RANGE;
