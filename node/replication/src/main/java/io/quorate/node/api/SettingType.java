@@ -139,6 +139,10 @@ public record SettingType<T>(Kind kind, String limits, Function<String, ?> parse
         return withUnit(number(min, Long.MAX_VALUE), millis(), "milliseconds or a duration, " + min + " or more");
     }
 
+    static SettingType<Long> millisBetween(long min, long max) {
+        return withUnit(number(min, max), millis(), "milliseconds or a duration, " + min + " to " + max);
+    }
+
     static SettingType<Long> sizeFrom(long min) {
         return withUnit(number(min, Long.MAX_VALUE), size(Long.MAX_VALUE), "a size, " + min + " or more");
     }

@@ -36,7 +36,7 @@ public record TopicSetting<T>(
     /** Begins the name of a row that only the cluster sets. */
     static final String INHERITED = "inherited.";
 
-    private static final String WITHOUT_EFFECT = "Stored and returned, without effect.";
+    static final String WITHOUT_EFFECT = "Stored and returned, without effect.";
     private static final String IF_COMPACTED = "In a compacted topic: ";
     private static final String IF_TIERED = "In a tiered topic: ";
     private static final String IF_EITHER = "In a compacted or tiered topic: ";
@@ -202,6 +202,23 @@ public record TopicSetting<T>(
             Feature.ZONES,
             "The zone of the preferred leaders. Existing partitions follow a change at the next `quorate rebalance`.");
 
+    /** It names the queues, because a stray consumer that starts at the latest offset must not empty the topic. */
+    public static final TopicSetting<String> RETENTION_QUEUES = row(
+            "retention.queues",
+            list("\\P{Cc}{1,255}", "names of queues, with commas"),
+            "",
+            Right.DELETE,
+            Feature.QUEUES,
+            "Records may be deleted once all these queues have finished them. A queue that does not read the topic has finished nothing.");
+
+    public static final TopicSetting<Boolean> TAKES_DEAD_LETTERS = row(
+            "errors.deadletterqueue.group.enable",
+            flag(),
+            false,
+            Right.ALTER,
+            Feature.TOPIC_SETTINGS,
+            "Whether queues may write their dead letters to this topic.");
+
     // The other topic settings of Kafka 3 and 4, with the widest limits of these releases. Applications and tools set
     // them unasked, and fail if they are refused.
     static {
@@ -213,7 +230,6 @@ public record TopicSetting<T>(
                 oneOf(List.of("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd")),
                 "producer");
         withoutEffect("compression.zstd.level", number(-131_072, 22), 3L);
-        withoutEffect("errors.deadletterqueue.group.enable", flag(), false);
         withoutEffect("file.delete.delay.ms", number(0, Long.MAX_VALUE), 60_000L);
         withoutEffect("flush.messages", number(1, Long.MAX_VALUE), 1L);
         withoutEffect("flush.ms", number(0, Long.MAX_VALUE), 0L);

@@ -79,6 +79,14 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
         return !get(TopicSetting.CLEANUP_POLICY).contains("delete");
     }
 
+    /** Returns the queues whose finished records may be deleted; none while retention is off. */
+    public List<String> retentionQueues() {
+        String names = get(TopicSetting.RETENTION_QUEUES);
+        return names.isEmpty() || names.equals(NO_ITEMS) || isRetentionOff()
+                ? List.of()
+                : List.of(names.split(",", -1));
+    }
+
     /** Whether the policy has {@code compact}. That alone removes nothing. */
     public boolean asksForCompaction() {
         return get(TopicSetting.CLEANUP_POLICY).contains("compact");
@@ -159,7 +167,9 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
 
     /** Whether the value of a setting matters for this topic. */
     public boolean uses(TopicSetting<?> setting) {
-        if (setting.feature() == Feature.DECLARED_TOPICS) {
+        if (setting.feature() == Feature.DECLARED_TOPICS
+                || setting.equals(TopicSetting.RETENTION_QUEUES)
+                || setting.equals(TopicSetting.TAKES_DEAD_LETTERS)) {
             return given.containsKey(setting.name());
         }
         if (setting.equals(TopicSetting.COMPACTION)) {
@@ -189,7 +199,7 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
                 && !isTiered()) {
             return Optional.of("without effect while tiering is off");
         }
-        if (!uses(setting)) {
+        if (!uses(setting) && (setting.isOfCompaction() || setting.equals(TopicSetting.COMPACTION))) {
             return Optional.of(
                     asksForCompaction()
                             ? "without effect while compaction is off"
@@ -209,7 +219,7 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
                     ? Optional.of("set to " + asked + ", which is more than the node takes")
                     : Optional.empty();
         }
-        boolean isRetention = setting.equals(TopicSetting.RETENTION_MS) || setting.equals(TopicSetting.RETENTION_BYTES);
+        boolean isRetention = RETENTION.contains(setting) || setting.equals(TopicSetting.RETENTION_QUEUES);
         return isRetention && isRetentionOff() && given.containsKey(setting.name())
                 ? Optional.of("without effect while cleanup.policy is " + get(TopicSetting.CLEANUP_POLICY))
                 : Optional.empty();
@@ -295,6 +305,9 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
 
         /** Returns what all nodes must know before the setting with this name may get its new value. */
         public Feature featureOf(String name) {
+            if (TopicSetting.featureOf(name).level() > Feature.DECLARED_TOPICS.level()) {
+                return TopicSetting.featureOf(name);
+            }
             String text = values.getOrDefault(name, "");
             boolean isList = TopicSetting.named(name)
                     .filter(row -> row.type().kind() == SettingType.Kind.LIST)

@@ -43,7 +43,7 @@ public final class Attempts {
     private boolean stopped;
 
     /** @param patienceMillis how long a request that arrives now may wait for a leader */
-    Attempts(GuardedLoop loop, ReplicaObserver observer, String subject, LongSupplier patienceMillis) {
+    public Attempts(GuardedLoop loop, ReplicaObserver observer, String subject, LongSupplier patienceMillis) {
         this.loop = loop;
         this.observer = observer;
         this.subject = subject;

@@ -72,6 +72,7 @@ final class AccessConditions {
                                                 IssuerTable.optionsIn(
                                                         ((AccessChange.OfIssuer) change.unwrapped()).command()));
                             case NAMESPACES -> "namespaces";
+                            case QUEUES -> "limits of queues";
                             default -> "passwords for SCRAM";
                         }))
                 .or(() -> closes ? whyListenerHasNoLogin().or(this::whyNodeMayStayOpen) : Optional.empty());

@@ -6,6 +6,7 @@ import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.KafkaAddresses;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.queue.QueueChange;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
@@ -33,7 +34,8 @@ public sealed interface Change {
         RESTART_STEP,
         RECOVER,
         ARCHIVE,
-        RESTORE_TOPIC
+        RESTORE_TOPIC,
+        QUEUES
     }
 
     Kind kind();
@@ -190,6 +192,14 @@ public sealed interface Change {
         @Override
         public Kind kind() {
             return Kind.RESTORE_TOPIC;
+        }
+    }
+
+    /** Changes a queue, or the room of queues. */
+    record Queues(QueueChange change) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.QUEUES;
         }
     }
 

@@ -20,6 +20,7 @@ import io.quorate.internal.v1.SettlePartitionCommand;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.maintenance.MaintenanceCodec;
+import io.quorate.node.cluster.queue.DefinitionCodec;
 import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.UnreadableLogException;
@@ -112,6 +113,7 @@ public final class MetadataCodec {
                         .setStep(MaintenanceCodec.encode(step.step()))
                         .setNowMs(step.nowMillis()));
             }
+            case QUEUES -> command.setChangeQueues(DefinitionCodec.encode(((Change.Queues) change).change()));
             case RECOVER -> command.setRecover(recovery((Change.Recover) change));
             case ARCHIVE -> command.setArchive(((Change.Archive) change).state());
             case CREATE_TOPIC -> command.setCreateTopic(creation((Change.CreateTopic) change));
@@ -253,6 +255,7 @@ public final class MetadataCodec {
                 new Change.RestartStep(
                         MaintenanceCodec.decode(command.getRestartStep().getStep()),
                         command.getRestartStep().getNowMs());
+            case CHANGE_QUEUES -> new Change.Queues(DefinitionCodec.decode(command.getChangeQueues()));
             case RECOVER -> recovery(command.getRecover());
             case ACCESS -> new Change.Access(AccessCodec.decode(command.getAccess()));
             case CREATE_TOPIC -> creation(command.getCreateTopic());

@@ -8,7 +8,9 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.queue.QueueChange;
 import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupName;
@@ -67,6 +69,7 @@ public final class MetadataService implements ReplicaListener {
     private final Replica replica;
     private final Proposals<Outcome> proposals;
     private final ClusterReconciler reconciler;
+    private final FeatureGate features;
     private final TopicChanges topics;
     private final OperatorChanges operators;
     private final CatchUp catchUp;
@@ -108,7 +111,7 @@ public final class MetadataService implements ReplicaListener {
         RegistryMembers members = new RegistryMembers(machine, replica, peers, loop.clock(), replaceVoterAfterMillis);
         this.reconciler =
                 new ClusterReconciler(machine, replica, peers, locator, members, asking, troubles, this::propose);
-        FeatureGate features = new FeatureGate(machine, peers);
+        this.features = new FeatureGate(machine, peers);
         this.topics = new TopicChanges(
                 machine,
                 reconciler,
@@ -314,6 +317,19 @@ public final class MetadataService implements ReplicaListener {
                 .ifPresentOrElse(
                         why -> answer.accept(new Outcome.Refused(why)),
                         () -> propose(new Change.Access(change), answer));
+    }
+
+    /** Refuses while some node could not apply a change of queues. */
+    public Optional<Refusal> whyNoQueues() {
+        return features.whyNotOn(Feature.QUEUES, "queues");
+    }
+
+    public void changeQueues(QueueChange change, Consumer<Outcome> answer) {
+        whyNotLeading()
+                .or(this::whyNoQueues)
+                .ifPresentOrElse(
+                        why -> answer.accept(new Outcome.Refused(why)),
+                        () -> propose(new Change.Queues(change), answer));
     }
 
     /** Answers whether the change is applied. */

@@ -9,6 +9,9 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.maintenance.Maintenance;
 import io.quorate.node.cluster.metadata.NodeRecord.State;
+import io.quorate.node.cluster.queue.QueueCatalog;
+import io.quorate.node.cluster.queue.QueueChange;
+import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.feature.Feature;
@@ -30,15 +33,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The registry of nodes, topics, placements and users. Its state depends only on the metadata group's log.
  *
  * <p>This class holds the state, answers queries, and passes each change to its part: {@link NodeTable}, {@link TopicRules},
- * {@link AccessState} or {@link Maintenance}.
+ * {@link AccessState}, {@link QueueCatalog} or {@link Maintenance}.
  *
  * <p>Invariant: each new partition gets a higher group id, so no id is used twice.
  */
@@ -70,6 +75,7 @@ public final class MetadataStateMachine implements StateMachine {
     private Maintenance maintenance = Maintenance.NONE;
     private StoredArchive archive = StoredArchive.getDefaultInstance();
     private final Restores restores = new Restores();
+    private final QueueCatalog queues = new QueueCatalog(this::groupIdsOf, this::nameOf, () -> access.namespaces());
     private long appliedTerm;
     private long nextGroupId = 1;
     private int partitions;
@@ -121,6 +127,17 @@ public final class MetadataStateMachine implements StateMachine {
 
     public Restores restores() {
         return restores;
+    }
+
+    public QueueCatalog queues() {
+        return queues;
+    }
+
+    private List<Long> groupIdsOf(String name) {
+        return topic(name).stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .map(TopicState.PartitionState::groupId)
+                .toList();
     }
 
     /** Returns a live view of the features that are on. */
@@ -258,7 +275,7 @@ public final class MetadataStateMachine implements StateMachine {
         appliedTerm = entry.term();
         if (entry.type() == EntryType.COMMAND) {
             listener.onOutcome(
-                    entry.id(), apply(MetadataCodec.decode(entry.payload()).change()));
+                    entry.id(), apply(MetadataCodec.decode(entry.payload()).change(), entry.id()));
         } else if (entry.type() != EntryType.NO_OP && entry.type() != EntryType.MEMBERSHIP) {
             throw new UnreadableLogException(GroupName.METADATA + ": entry " + entry.id() + " is a " + entry.type()
                     + ", which does not belong in this log or was written by a newer release");
@@ -278,8 +295,20 @@ public final class MetadataStateMachine implements StateMachine {
         Maintenance drains = maintenance;
         StoredArchive archived = archive;
         List<StoredRestore> restored = restores.all();
+        List<QueueDefinition> allQueues = List.copyOf(queues.all());
         return () -> RegistryCodec.encode(
-                next, level, began, allNodes, allTopics, image, allAnswers, allSettings, drains, archived, restored);
+                next,
+                level,
+                began,
+                allNodes,
+                allTopics,
+                image,
+                allAnswers,
+                allSettings,
+                drains,
+                archived,
+                restored,
+                allQueues);
     }
 
     /**
@@ -294,6 +323,8 @@ public final class MetadataStateMachine implements StateMachine {
             MetadataStateMachine newest,
             MetadataStateMachine users,
             StoredArchive.Source source) {
+        Set<String> names =
+                new TreeSet<>(restored.stream().map(TopicState::name).toList());
         return RegistryCodec.encode(
                 nextGroupId,
                 Math.max(newest.featureLevel(), users.featureLevel()),
@@ -307,7 +338,10 @@ public final class MetadataStateMachine implements StateMachine {
                 withoutFolder(archive.toBuilder().setUntilMs(source.getAtMs()).build()).toBuilder()
                         .setSource(source)
                         .build(),
-                restores.allIn(0));
+                restores.allIn(0),
+                queues.all().stream()
+                        .map(queue -> queue.keeping(names::contains))
+                        .toList());
     }
 
     @Override
@@ -328,6 +362,7 @@ public final class MetadataStateMachine implements StateMachine {
         before.forEach(index::remove);
         partitions = 0;
         registry.topics().forEach(this::put);
+        queues.replaceAll(registry.queues());
         nextGroupId = registry.nextGroupId();
 
         for (TopicState topic : before) {
@@ -339,9 +374,9 @@ public final class MetadataStateMachine implements StateMachine {
         }
     }
 
-    private Outcome apply(Change change) {
+    private Outcome apply(Change change, EntryId entry) {
         return switch (change.kind()) {
-            case ONCE -> once((Change.Once) change);
+            case ONCE -> once((Change.Once) change, entry);
             case REGISTER_NODE -> nodes.register((Change.RegisterNode) change);
             case ADD_NODE -> nodes.add((Change.AddNode) change, MetadataLimits.maxNodes(features()));
             case ADMIT_NODE -> admit((Change.AdmitNode) change);
@@ -350,6 +385,7 @@ public final class MetadataStateMachine implements StateMachine {
             case SETTLE_PARTITION -> topicRules.settle((Change.SettlePartition) change);
             case RAISE_FEATURE_LEVEL -> featureLevel.raise((Change.RaiseFeatureLevel) change);
             case ACCESS -> changeAccess(((Change.Access) change).change());
+            case QUEUES -> changeQueues(((Change.Queues) change).change(), entry);
             case ALTER_SETTINGS -> alterSettings((Change.AlterSettings) change);
             case DRAIN_NODE -> {
                 Change.DrainNode drain = (Change.DrainNode) change;
@@ -392,12 +428,12 @@ public final class MetadataStateMachine implements StateMachine {
                 .build();
     }
 
-    private Outcome once(Change.Once once) {
+    private Outcome once(Change.Once once, EntryId entry) {
         String earlier = answers.get(once.key());
         if (earlier != null) {
             return new Outcome.Repeated(earlier);
         }
-        Outcome outcome = apply(once.change());
+        Outcome outcome = apply(once.change(), entry);
         if (!(outcome instanceof Outcome.Refused)) {
             answers.put(once.key(), once.answer());
             if (answers.size() > MetadataLimits.REMEMBERED_REQUESTS) {
@@ -445,6 +481,13 @@ public final class MetadataStateMachine implements StateMachine {
                 : new Outcome.AccessChanged(((Result.Ok<Integer>) result).value());
     }
 
+    private Outcome changeQueues(QueueChange change, EntryId entry) {
+        Result<Outcome> result = queues.apply(change, entry).map(Outcome.QueuesChanged::new);
+        return result instanceof Result.Refused<Outcome> refused
+                ? new Outcome.Refused(refused.refusal())
+                : ((Result.Ok<Outcome>) result).value();
+    }
+
     private Outcome admit(Change.AdmitNode admit) {
         NodeRecord before = nodes.view().get(admit.node());
         Outcome outcome = nodes.admit(admit);
@@ -486,12 +529,16 @@ public final class MetadataStateMachine implements StateMachine {
         index.put(topic, before == null ? List.of() : before.partitions());
         partitions += topic.partitions().size()
                 - (before == null ? 0 : before.partitions().size());
+        if (before != null && before.partitions().size() < topic.partitions().size()) {
+            queues.onPartitionsAdded(topic.name());
+        }
         return new Outcome.TopicChanged(topic);
     }
 
     Outcome remove(TopicState topic) {
         topics.remove(topic.name());
         restores.remove(topic.name());
+        queues.onTopicDeleted(topic.name());
         index.remove(topic);
         onlyCopies.clear();
         partitions -= topic.partitions().size();

@@ -8,6 +8,7 @@ import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.namespace.NamespaceTable;
 import io.quorate.node.cluster.namespace.PrefixCounts;
+import io.quorate.node.cluster.queue.QueueCatalog;
 import io.quorate.node.cluster.security.AccessLimits;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.text.ByteSize;
@@ -61,6 +62,8 @@ public record NamespaceShares(MetadataStateMachine registry) {
                 .map(token -> namespaces.prefixOfUser(token.user())));
         Map<String, Long> rules = counts(access.rules().stream()
                 .map(rule -> namespaces.prefixOf(rule.resource().name())));
+        PrefixCounts queues = registry.queues().queueCounts();
+        PrefixCounts queueRows = registry.queues().extraRowCounts();
         namespaces.all().forEach(row -> {
             String prefix = row.prefix();
             Map<Limit, Long> amounts = new EnumMap<>(Limit.class);
@@ -68,6 +71,8 @@ public record NamespaceShares(MetadataStateMachine registry) {
             amounts.put(Limit.USERS, users.getOrDefault(prefix, 0L));
             amounts.put(Limit.TOKENS, tokens.getOrDefault(prefix, 0L));
             amounts.put(Limit.RULES, rules.getOrDefault(prefix, 0L));
+            amounts.put(Limit.QUEUES, queues.of(prefix));
+            amounts.put(Limit.QUEUE_ROWS, queueRows.of(prefix));
             all.put(prefix, new Holdings((int) held(prefix, Size::topics), amounts));
         });
         return all;
@@ -113,7 +118,12 @@ public record NamespaceShares(MetadataStateMachine registry) {
                         "rules",
                         AccessLimits.MAX_RULES,
                         access.rules().size(),
-                        prefix -> amount.apply(prefix, Limit.RULES)));
+                        prefix -> amount.apply(prefix, Limit.RULES)),
+                new Table("queues", QueueCatalog.MAX_QUEUES, registry.queues().queueCounts()),
+                new Table(
+                        QueueCatalog.PAIRS,
+                        QueueCatalog.MAX_PAIRS,
+                        registry.queues().pairCounts()));
     }
 
     private Table table(String things, long size, long used, ToLongFunction<String> own) {

@@ -2,6 +2,8 @@
 package io.quorate.node.cluster.metadata;
 
 import io.quorate.node.api.Refusal;
+import io.quorate.node.cluster.queue.QueueDefinition;
+import java.util.Optional;
 
 /** The result of applying a {@link Change}. It is the same on every node. */
 public sealed interface Outcome {
@@ -18,6 +20,9 @@ public sealed interface Outcome {
     record Recovered() implements Outcome {}
 
     record ArchiveChanged() implements Outcome {}
+
+    /** @param defined the queue that was created, altered or reset */
+    record QueuesChanged(Optional<QueueDefinition> defined) implements Outcome {}
 
     /** @param level the feature level after the change */
     record FeaturesOn(int level) implements Outcome {}

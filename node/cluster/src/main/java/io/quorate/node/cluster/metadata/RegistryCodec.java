@@ -17,6 +17,8 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
 import io.quorate.node.cluster.maintenance.Maintenance;
 import io.quorate.node.cluster.maintenance.MaintenanceCodec;
+import io.quorate.node.cluster.queue.DefinitionCodec;
+import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.feature.Feature;
@@ -59,7 +61,8 @@ final class RegistryCodec {
             Map<String, String> settings,
             Maintenance maintenance,
             StoredArchive archive,
-            List<StoredRestore> restores) {}
+            List<StoredRestore> restores,
+            List<QueueDefinition> queues) {}
 
     /** A setting that has a field of its own, which every release reads. */
     private record OwnField(String name, TopicSetting<Long> setting) {}
@@ -82,7 +85,8 @@ final class RegistryCodec {
             Map<String, String> settings,
             Maintenance maintenance,
             StoredArchive archive,
-            List<StoredRestore> restores) {
+            List<StoredRestore> restores,
+            List<QueueDefinition> queues) {
         MetadataState.Builder state = MetadataState.newBuilder()
                 .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
                 .setFeatureLevel(featureLevel)
@@ -114,6 +118,7 @@ final class RegistryCodec {
         for (TopicState topic : topics) {
             state.addTopics(encode(topic));
         }
+        queues.forEach(queue -> state.addQueues(DefinitionCodec.encode(queue)));
         answers.forEach((key, answer) -> state.addRequestsBuilder().setKey(key).setAnswer(answer));
         return Payload.wrap(state.build().toByteArray());
     }
@@ -191,7 +196,8 @@ final class RegistryCodec {
                 SettingsCodec.decode(state.getSettingsList()),
                 MaintenanceCodec.decode(state.getMaintenance()),
                 state.getArchive(),
-                state.getRestoresList());
+                state.getRestoresList(),
+                state.getQueuesList().stream().map(DefinitionCodec::decode).toList());
     }
 
     private static TopicState decode(RegisteredTopic topic) {

@@ -104,6 +104,7 @@ public final class TopicChanges {
     Optional<Refusal> whyNotDefaults(Namespace.Edit edit) {
         int replicas = edit.replicationFactor().orElse(0);
         return checkMaxBatchBytes(edit.settings())
+                .or(() -> features.whyNotKnown(edit.settings()))
                 .or(() -> reconciler.whyNoSuchZone(edit.settings()))
                 .or(() -> whyNotTiered(edit.settings(), TopicSettings.DEFAULT))
                 .or(() -> replicas == 0
@@ -393,6 +394,7 @@ public final class TopicChanges {
                 // A request that is sent again finds its partitions.
                 .or(() -> partitions == before ? Optional.empty() : whyNotAssigned(assignments, added, listed))
                 .or(() -> checkMaxBatchBytes(settings))
+                .or(() -> registry.queues().whyNotAdded(topic.name(), added))
                 .or(() -> features.whyNotKnown(settings))
                 .or(() -> reconciler.whyNoSuchZone(settings))
                 .or(() -> whyNotTiered(settings, topic.settings()))

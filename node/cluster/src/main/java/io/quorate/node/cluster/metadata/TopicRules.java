@@ -92,6 +92,7 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                                 .whyNotServed(topic.name())
                                 .map(why -> Refusal.of(Reason.CHANGE_REFUSED, why.message())))
                 .or(() -> limits.tooManyPartitions(count, added.size()))
+                .or(() -> registry.queues().whyNotAdded(topic.name(), added.size()))
                 .or(() -> limits.tooFewNodes(alter.replicationFactor()))
                 .or(() -> limits.tooLong(topic.settings(), after))
                 .or(() -> registry.shares()

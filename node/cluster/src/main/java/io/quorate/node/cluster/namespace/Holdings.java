@@ -7,7 +7,7 @@ import java.util.TreeMap;
 /**
  * The amounts that a namespace has in the registry.
  *
- * @param amounts its replicas, users, rules, and the tokens that have not expired
+ * @param amounts its replicas, users, rules, queues with their room, and the tokens that have not expired
  */
 public record Holdings(int topics, Map<Limit, Long> amounts) {
     public Holdings with(Map<Limit, Long> measured) {

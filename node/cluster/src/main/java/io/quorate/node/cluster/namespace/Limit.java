@@ -13,7 +13,9 @@ public enum Limit {
     TRANSACTIONAL_IDS,
     USERS,
     TOKENS,
-    RULES;
+    RULES,
+    QUEUES,
+    QUEUE_ROWS;
 
     /** Returns the name of its field in the API. */
     public String field() {

@@ -66,7 +66,9 @@ public sealed interface AccessChange {
                         ? Feature.ISSUERS
                         : Feature.ISSUER_OPTIONS;
             case SET_SCRAM, SET_SECRET -> Feature.SCRAM_LOGINS;
-            case DELEGATED, CREATE_NAMESPACE, ALTER_NAMESPACE, DELETE_NAMESPACE, SET_FULL -> Feature.NAMESPACES;
+            case CREATE_NAMESPACE, ALTER_NAMESPACE ->
+                change.namespaceEdit().orElseThrow().limitsQueues() ? Feature.QUEUES : Feature.NAMESPACES;
+            case DELEGATED, DELETE_NAMESPACE, SET_FULL -> Feature.NAMESPACES;
             case ADD_RULES -> featureOf(((AddRules) change).rules());
             case REMOVE_RULES -> featureOf(((RemoveRules) change).rules());
             case ONCE, SET_MODE, DELETE_USER, CREATE_TOKEN, REVOKE_TOKEN, SET_QUOTA -> Feature.SECURITY;

@@ -2,7 +2,11 @@
 package io.quorate.node.groups.api;
 
 import io.quorate.node.api.Marks;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.security.Operation;
+import io.quorate.node.door.access.Grant;
+import io.quorate.node.door.access.Right;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -103,6 +107,17 @@ public record GroupOffsets(long generation, List<Position> partitions) {
     public record Reset(String group, List<Target> targets, boolean dryRun, long generation) {
         public Reset {
             targets = List.copyOf(targets);
+        }
+
+        /** Replaces the refusal of a reset if it names a topic that is hidden from the caller. */
+        public static Refusal visibleRefusal(Refusal refusal, Grant grant) {
+            String topic = refusal.metadata().get("topic");
+            return topic == null || grant.allows(Right.topic(Operation.DESCRIBE, topic))
+                    ? refusal
+                    : Refusal.of(
+                                    refusal.reason(),
+                                    "nothing was reset, because of a topic that you may not describe; name the topics")
+                            .retryAfter(refusal.retryAfterMillis());
         }
     }
 

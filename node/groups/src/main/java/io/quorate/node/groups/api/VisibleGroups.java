@@ -2,7 +2,6 @@
 package io.quorate.node.groups.api;
 
 import io.quorate.node.api.ProducerEpoch;
-import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.coordinator.CoordinatorLocation;
@@ -37,7 +36,8 @@ record VisibleGroups(GroupApi all, Grant grant) implements GroupApi {
                 reset,
                 grant.showing(
                         VisibleGroups::ofOffsets,
-                        result -> answer.accept(result.mapRefusal(refusal -> ofRefusedReset(refusal)))));
+                        result -> answer.accept(
+                                result.mapRefusal(refusal -> GroupOffsets.Reset.visibleRefusal(refusal, grant)))));
     }
 
     @Override
@@ -125,16 +125,5 @@ record VisibleGroups(GroupApi all, Grant grant) implements GroupApi {
 
     private static List<GroupOffsets.Position> ofPositions(List<GroupOffsets.Position> all, Viewer viewer) {
         return viewer.keep(all, position -> position.partition().topic());
-    }
-
-    /** Replaces the refusal of a reset if it names a hidden topic of the group. */
-    private Refusal ofRefusedReset(Refusal refusal) {
-        String topic = refusal.metadata().get("topic");
-        return topic == null || grant.allows(Right.topic(Operation.DESCRIBE, topic))
-                ? refusal
-                : Refusal.of(
-                                refusal.reason(),
-                                "nothing was reset, because of a topic that you may not describe; name the topics")
-                        .retryAfter(refusal.retryAfterMillis());
     }
 }

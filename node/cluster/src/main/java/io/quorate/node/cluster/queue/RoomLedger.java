@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.queue;
+
+import io.quorate.node.cluster.namespace.FairShare;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.NamespaceTable;
+import io.quorate.node.cluster.namespace.PrefixCounts;
+import io.quorate.node.cluster.queue.QueueDefinition.Pair;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * Counts the extra rows that the pairs have at one moment, and says how many more one may get. A follower cannot refuse a
+ * row, so these limits are what bounds its memory.
+ */
+public final class RoomLedger {
+    public static final int MAX_ROWS_PER_PAIR = 100_000;
+    /** Bounds a partition's snapshot. */
+    public static final int MAX_ROWS_PER_PARTITION = 250_000;
+
+    /**
+     * The tightest limit of a pair.
+     *
+     * @param freeRows how many more rows it allows; negative if it was lowered below the rows in use
+     * @param advice names the limit and its cure
+     */
+    public record Bound(long freeRows, Supplier<String> advice) {}
+
+    private final NamespaceTable namespaces;
+    private final int clusterRows;
+    private final PrefixCounts byPrefix = new PrefixCounts();
+    private final Map<Long, Integer> byPartition = new TreeMap<>();
+
+    RoomLedger(QueueCatalog queues, NamespaceTable namespaces, int clusterRows) {
+        this.namespaces = namespaces;
+        this.clusterRows = clusterRows;
+        queues.all().forEach(queue -> queue.pairs().forEach(pair -> add(queue.name(), pair, pair.extraRows())));
+    }
+
+    /** Returns the extra rows that the pair has after its wish, and counts them. No limit takes room away. */
+    public int grant(String queue, Pair pair, int wantedRows) {
+        int more = (int) Math.min(
+                wantedRows - pair.extraRows(), Math.max(0, boundOf(queue, pair).freeRows()));
+        add(queue, pair, more);
+        return pair.extraRows() + more;
+    }
+
+    public Bound boundOf(String queue, Pair pair) {
+        String prefix = namespaces.prefixOf(queue);
+        long held = byPrefix.of(prefix);
+        List<Bound> bounds = new ArrayList<>();
+        bounds.add(new Bound(
+                MAX_ROWS_PER_PAIR - pair.extraRows(),
+                () -> "a queue may have " + MAX_ROWS_PER_PAIR + " extra rows in a partition; add partitions"));
+        bounds.add(new Bound(
+                MAX_ROWS_PER_PARTITION - byPartition.getOrDefault(pair.groupId(), 0),
+                () -> "all queues of a partition may have " + MAX_ROWS_PER_PARTITION + " extra rows; add partitions"));
+        bounds.add(new Bound(
+                clusterRows - byPrefix.total(),
+                () -> "all queues of the cluster may have " + clusterRows
+                        + " extra rows; raise queues.max_rows on all nodes"));
+        long limit =
+                namespaces.of(queue).map(row -> row.limit(Limit.QUEUE_ROWS)).orElse(0L);
+        if (limit > 0) {
+            bounds.add(new Bound(
+                    limit - held,
+                    () -> PrefixCounts.nameOf(prefix) + " may have " + limit
+                            + " extra rows; ask an administrator of the cluster for " + Limit.QUEUE_ROWS.cure(prefix)));
+        }
+        if (!namespaces.all().isEmpty()) {
+            long share = FairShare.most(clusterRows, byPrefix.total() - held);
+            bounds.add(
+                    new Bound(
+                            share - held,
+                            () -> PrefixCounts.nameOf(prefix) + " may have " + share
+                                    + " extra rows, which is three times what stays free for other teams; raise queues.max_rows on all nodes"));
+        }
+        return Collections.min(bounds, Comparator.comparingLong(Bound::freeRows));
+    }
+
+    private void add(String queue, Pair pair, int rows) {
+        if (rows != 0) {
+            byPrefix.add(namespaces.prefixOf(queue), rows);
+            byPartition.merge(pair.groupId(), rows, Integer::sum);
+        }
+    }
+}
