@@ -6,7 +6,7 @@ import io.quorate.node.cluster.diagnosis.Finding.Severity;
 import java.util.List;
 
 /**
- * The state of a partition or a consumer group, and the reasons for it.
+ * The state of a partition, a consumer group or a queue, and the reasons for it.
  *
  * @param subject  "demo/0", or "demo" if there is no such topic
  * @param sentence without a full stop
@@ -24,7 +24,8 @@ public record Explanation(String subject, String sentence, List<Finding> finding
                 .anyMatch(finding -> finding.cause() == Cause.UNKNOWN_TOPIC
                         || finding.cause() == Cause.UNKNOWN_PARTITION
                         || finding.cause() == Cause.TOPIC_DELETED
-                        || finding.cause() == Cause.UNKNOWN_GROUP);
+                        || finding.cause() == Cause.UNKNOWN_GROUP
+                        || finding.cause() == Cause.UNKNOWN_QUEUE);
     }
 
     /** Whether there is no problem. There may be findings for information. */

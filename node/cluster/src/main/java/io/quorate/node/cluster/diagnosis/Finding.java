@@ -4,7 +4,7 @@ package io.quorate.node.cluster.diagnosis;
 import java.util.List;
 
 /**
- * A fact about a partition or a consumer group that its users should know.
+ * A fact about a partition, a consumer group or a queue that its users should know.
  *
  * @param cause    stable, for programs
  * @param severity how much it affects the users of the partition
@@ -119,6 +119,30 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         PARTITION_UNAVAILABLE,
         OFFSET_TRIMMED,
         OFFSET_BEYOND_END,
+        UNKNOWN_QUEUE,
+        /** Queues with a problem other than a lack of workers. */
+        QUEUES_NEED_ATTENTION,
+        /** A leader has not reported on a queue, or has not found the age of its records. */
+        QUEUE_NOT_MEASURED,
+        /** Records of a queue wait, and no worker asks for them. */
+        NO_WORKERS,
+        /** Workers are there, and records wait long all the same. */
+        WORKERS_BEHIND,
+        /** A partition has as many locked records as the queue allows. */
+        LOCKS_AT_LIMIT,
+        /** Unfinished records fill most of a queue's room in a partition. */
+        QUEUE_ROOM_FULL,
+        /** Records of an ordered queue wait for earlier ones with their keys. */
+        KEYS_BLOCKED,
+        RECORDS_DELAYED,
+        RECORD_KEEPS_FAILING,
+        DEAD_LETTERS_REFUSED,
+        /** Dead records were dropped without dead letters. */
+        RECORDS_DISCARDED,
+        /** Retention will soon delete records that a queue has not finished. */
+        RETENTION_NEAR,
+        /** Retention or a trim has deleted such records. */
+        RECORDS_LOST,
         /** The node has no {@code kafka.listen}. */
         KAFKA_PORT_CLOSED,
         KAFKA_ADDRESS_UNREACHABLE,

@@ -65,6 +65,8 @@ public final class Inspector {
     private long seconds;
     private Result<GroupInspection> groups = new Result.Refused<>(
             Refusal.of(Refusal.Reason.FEATURE_NOT_ENABLED, "this node runs without consumer groups"));
+    private Result<QueueInspection> queues =
+            new Result.Refused<>(Refusal.of(Refusal.Reason.FEATURE_NOT_ENABLED, "this node runs without queues"));
 
     /**
      * @param loop   must survive a bug in a task; see {@link GuardedLoop#ofPart}
@@ -81,8 +83,8 @@ public final class Inspector {
         this.features = features;
         this.load = load;
         rounds = new Rounds(loop, worker, reporter, time);
-        status = new Shared<>(loop, rounds::registryIndex, this::makeStatus);
-        summaries = new Shared<>(loop, rounds::registryIndex, this::makeSummaries);
+        status = rounds.share(this::makeStatus);
+        summaries = rounds.share(this::makeSummaries);
         partitions = new PartitionDetails(rounds);
         explanations = new Explanations(rounds, features);
         events = new EventPages(rounds);
@@ -128,6 +130,14 @@ public final class Inspector {
 
     public Result<GroupInspection> groups() {
         return groups;
+    }
+
+    public void showQueuesWith(QueueInspection inspection) {
+        queues = new Result.Ok<>(inspection);
+    }
+
+    public Result<QueueInspection> queues() {
+        return queues;
     }
 
     public Explanations explanations() {

@@ -7,6 +7,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.report.Reporter;
+import io.quorate.node.cluster.report.Shared;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.seam.EventLoop;
@@ -84,7 +85,7 @@ public final class Rounds {
     }
 
     /** Like {@link #registry}, once that copy has every change that was acknowledged before this call. */
-    void currentRegistry(Consumer<Result<MetadataStateMachine>> then) {
+    public void currentRegistry(Consumer<Result<MetadataStateMachine>> then) {
         reporter.sources()
                 .ifPresentOrElse(
                         node -> node.metadata()
@@ -93,6 +94,11 @@ public final class Rounds {
                                                 ? registry()
                                                 : later("the metadata leader does not answer, or there is none")))),
                         () -> then.accept(registry()));
+    }
+
+    /** Lets callers share a value until the registry changes. */
+    public <T> Shared<T> share(Consumer<Consumer<T>> maker) {
+        return new Shared<>(loop, this::registryIndex, maker);
     }
 
     /** Changes whenever the registry does. */

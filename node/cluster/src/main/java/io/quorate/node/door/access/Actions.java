@@ -75,6 +75,8 @@ public final class Actions {
             anyUser("ListPartitionSummaries").duringOutage();
     public static final Action LIST_GROUP_SUMMARIES =
             anyUser("ListGroupSummaries").duringOutage();
+    public static final Action LIST_QUEUE_SUMMARIES =
+            anyUser("ListQueueSummaries").duringOutage();
 
     // Any user may send these requests. Each topic or node in them needs its own right.
     public static final Action DESCRIBE_SETTINGS = anyUser("DescribeConfigs");
@@ -162,7 +164,7 @@ public final class Actions {
         return needs(method, topic(DESCRIBE, topic)).duringOutage();
     }
 
-    /** @param method shows the state of a consumer group */
+    /** @param method shows the state of a consumer group or a queue */
     public static Action inspectGroup(String method, String group) {
         return needs(method, group(DESCRIBE, group)).duringOutage();
     }

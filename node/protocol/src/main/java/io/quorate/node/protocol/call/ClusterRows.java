@@ -79,6 +79,12 @@ final class ClusterRows {
                         InspectionServiceGrpc.getGetGroupLagMethod(),
                         request -> Actions.inspectGroup("GetGroupLag", request.getGroup()))
                 .get("/v1/groups/{group}/lag", "Get the lag in records and in time");
+        calls.add(InspectionServiceGrpc.getListQueueSummariesMethod(), Actions.LIST_QUEUE_SUMMARIES)
+                .get("/v1/summaries/queues", "List queues with their records by state");
+        calls.add(
+                        InspectionServiceGrpc.getGetQueueStatusMethod(),
+                        request -> Actions.inspectGroup("GetQueueStatus", request.getQueue()))
+                .get("/v1/queues/{queue}/status", "Get a queue's records by state");
         calls.add(InspectionServiceGrpc.getGetNodeConfigMethod(), Actions.GET_NODE_CONFIG)
                 .get("/v1/nodes/{nodeId}/config", "Get a node's settings and their sources");
         calls.add(InspectionServiceGrpc.getCheckStopMethod(), Actions.CHECK_STOP)
@@ -98,8 +104,11 @@ final class ClusterRows {
                 .get("/v1/process", "Get this node's part of a support bundle");
     }
 
-    /** The service refuses a request that names both. */
+    /** The service refuses a request that names more than one subject. */
     private static Action toExplain(ExplainRequest request) {
+        if (!request.getQueue().isEmpty()) {
+            return Actions.inspectGroup("Explain", request.getQueue());
+        }
         if (!request.getGroup().isEmpty()) {
             return Actions.inspectGroup("Explain", request.getGroup());
         }

@@ -38,6 +38,8 @@ import io.quorate.v1.GetNodeConfigRequest;
 import io.quorate.v1.GetNodeConfigResponse;
 import io.quorate.v1.GetProcessReportRequest;
 import io.quorate.v1.GetProcessReportResponse;
+import io.quorate.v1.GetQueueStatusRequest;
+import io.quorate.v1.GetQueueStatusResponse;
 import io.quorate.v1.GetStatusRequest;
 import io.quorate.v1.GetStatusResponse;
 import io.quorate.v1.InspectionServiceGrpc;
@@ -49,6 +51,8 @@ import io.quorate.v1.ListGroupSummariesRequest;
 import io.quorate.v1.ListGroupSummariesResponse;
 import io.quorate.v1.ListPartitionSummariesRequest;
 import io.quorate.v1.ListPartitionSummariesResponse;
+import io.quorate.v1.ListQueueSummariesRequest;
+import io.quorate.v1.ListQueueSummariesResponse;
 import io.quorate.v1.ListReplicasRequest;
 import io.quorate.v1.ListReplicasResponse;
 import io.quorate.v1.ListTopicSummariesRequest;
@@ -124,6 +128,13 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
         serve(client, sees -> {
             OptionalInt partition =
                     InspectionRequests.partition(request.getTopic(), request.hasPartition(), request.getPartition());
+            if (!request.getQueue().isEmpty()) {
+                if (!request.getTopic().isEmpty() || !request.getGroup().isEmpty()) {
+                    throw new InvalidRequestException("queue", "name only one of topic, group and queue");
+                }
+                String queue = InspectionRequests.queue(request.getQueue());
+                return answer -> inspector.queues().orRefuse(answer, queues -> queues.explain(queue, sees, answer));
+            }
             if (request.getGroup().isEmpty()) {
                 return request.getTopic().isEmpty()
                         ? inspector::explainCluster
@@ -209,6 +220,31 @@ public final class InspectionGrpcService extends InspectionServiceGrpc.Inspectio
         serve(client, sees -> {
             String group = InspectionRequests.group(request.getGroup());
             return answer -> inspector.groups().orRefuse(answer, groups -> groups.lag(group, sees, answer));
+        });
+    }
+
+    @Override
+    public void listQueueSummaries(
+            ListQueueSummariesRequest request, StreamObserver<ListQueueSummariesResponse> client) {
+        serve(client, sees -> {
+            InspectionRequests.name("topic", request.getTopic());
+            InspectionRequests.name("prefix", request.getPrefix());
+            Page page = InspectionRequests.page(
+                    request.getSort(),
+                    request.getLimit(),
+                    request.getCursor(),
+                    LIST_ORDER_NAME,
+                    LIST_ORDER_LAG,
+                    LIST_ORDER_HEALTH);
+            return answer -> inspector.queues().orRefuse(answer, queues -> queues.list(request, page, sees, answer));
+        });
+    }
+
+    @Override
+    public void getQueueStatus(GetQueueStatusRequest request, StreamObserver<GetQueueStatusResponse> client) {
+        serve(client, sees -> {
+            String queue = InspectionRequests.queue(request.getQueue());
+            return answer -> inspector.queues().orRefuse(answer, queues -> queues.status(queue, sees, answer));
         });
     }
 

@@ -67,7 +67,15 @@ final class InspectionRequests {
     }
 
     static String group(String name) throws InvalidRequestException {
-        Optional<Refusal> flaw = GroupNames.check("group", "a group's name", name);
+        return groupName("group", name);
+    }
+
+    static String queue(String name) throws InvalidRequestException {
+        return groupName("queue", name);
+    }
+
+    private static String groupName(String field, String name) throws InvalidRequestException {
+        Optional<Refusal> flaw = GroupNames.check(field, "a " + field + "'s name", name);
         if (flaw.isPresent()) {
             throw new InvalidRequestException(flaw.get());
         }
