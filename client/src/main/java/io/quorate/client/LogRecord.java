@@ -3,6 +3,7 @@ package io.quorate.client;
 
 import io.quorate.client.internal.net.Durations;
 import io.quorate.wire.RecordHeader;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * @param timestampMillis ms since 1970; negative: the time at which it is sent
  */
 public record LogRecord(Optional<byte[]> key, byte @Nullable [] value, List<Header> headers, long timestampMillis) {
+    /** The header that schedules a record in queues. Its value is the time in ms since 1970, in decimal digits. */
+    public static final String NOT_BEFORE = "quorate.not-before";
+
     /** A named value; at most 1,000 per record. */
     public record Header(String name, byte[] value) {
         public Header {
@@ -63,6 +67,15 @@ public record LogRecord(Optional<byte[]> key, byte @Nullable [] value, List<Head
         List<Header> more = new ArrayList<>(headers);
         more.add(new Header(name, headerValue));
         return new LogRecord(key, value, more, timestampMillis);
+    }
+
+    /** The same record, which no queue delivers before this time. Readers and consumers get it at once. */
+    public LogRecord withNotBefore(Instant time) {
+        List<Header> others = new ArrayList<>(headers);
+        others.removeIf(header -> header.name().equals(NOT_BEFORE));
+        String millis = Long.toString(Math.max(0, Durations.epochMillis(time)));
+        others.add(new Header(NOT_BEFORE, millis.getBytes(StandardCharsets.UTF_8)));
+        return new LogRecord(key, value, others, timestampMillis);
     }
 
     /** The same record with a time of its own, from 1970 on. */

@@ -16,6 +16,7 @@ import io.quorate.client.internal.admin.FreshTopics;
 import io.quorate.client.internal.admin.GroupAdmin;
 import io.quorate.client.internal.admin.IssuerCalls;
 import io.quorate.client.internal.admin.NamespaceCalls;
+import io.quorate.client.internal.admin.QueueCalls;
 import io.quorate.client.internal.admin.SecurityCalls;
 import io.quorate.client.internal.admin.TransactionAdmin;
 import io.quorate.client.internal.consumer.PollingConsumer;
@@ -30,6 +31,7 @@ import io.quorate.client.internal.producer.BatchFormat;
 import io.quorate.client.internal.producer.BatchingProducer;
 import io.quorate.client.internal.producer.CompressionThreads;
 import io.quorate.client.internal.producer.TransactionalId;
+import io.quorate.client.internal.queue.QueueWorker;
 import io.quorate.client.internal.reader.MergedReader;
 import io.quorate.client.internal.reader.PartitionReader;
 import io.quorate.client.internal.reader.ReadMemory;
@@ -41,6 +43,9 @@ import io.quorate.client.internal.route.TopicValues;
 import io.quorate.client.internal.session.AppendSessions;
 import io.quorate.client.internal.transaction.TopicProducers;
 import io.quorate.client.internal.transaction.TransactionRunner;
+import io.quorate.client.queue.Queues;
+import io.quorate.client.queue.Worker;
+import io.quorate.client.queue.WorkerConfig;
 import io.quorate.client.security.IssuerAdmin;
 import io.quorate.client.security.NamespaceAdmin;
 import io.quorate.client.security.SecurityAdmin;
@@ -54,6 +59,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -87,6 +93,7 @@ public final class QuorateClient implements AutoCloseable {
     private final CompressionThreads compressors = new CompressionThreads();
     private final ReaderScope readers;
     private final OpenConsumers consumers;
+    private final Set<QueueWorker> workers = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private QuorateClient(ClientConfig config) {
@@ -135,6 +142,12 @@ public final class QuorateClient implements AutoCloseable {
     public Groups groups() {
         checkOpen();
         return groups;
+    }
+
+    /** Creates, changes, resets and deletes queues. */
+    public Queues queues() {
+        checkOpen();
+        return new QueueCalls(cluster);
     }
 
     /** Lists, describes and aborts transactions. */
@@ -405,6 +418,24 @@ public final class QuorateClient implements AutoCloseable {
     }
 
     /**
+     * Opens a worker of a queue. It takes no record before {@link Worker#run}.
+     *
+     * @throws QuorateException if there is no such queue, or no node answers
+     */
+    public Worker worker(String queue, WorkerConfig config) {
+        Failure.prepare();
+        List<String> sources = queues().describe(queue).topics();
+        // Any node serves a worker, but a leader saves a hop for its own partitions.
+        int firstNode = config.topic()
+                .or(() -> sources.stream().findFirst())
+                .map(topic -> admin.describeTopic(topic).partitions())
+                .map(all ->
+                        all.get(ThreadLocalRandom.current().nextInt(all.size())).leaderId())
+                .orElse(0);
+        return opened(() -> new QueueWorker(cluster, queue, config, firstNode, workers));
+    }
+
+    /**
      * Opens a producer or reader. An interrupt does not end this half-way: the caller could not close an object that it
      * never got.
      */
@@ -420,8 +451,8 @@ public final class QuorateClient implements AutoCloseable {
     }
 
     /**
-     * Closes consumers, then producers, then readers and connections. Running handlers, last commits and unacknowledged
-     * records share the {@code timeout}. If one of these steps uses it up, each later one still gets a second.
+     * Closes consumers and workers, then producers, then readers and connections. Running handlers, last commits and
+     * unacknowledged records share the {@code timeout}. If one of these steps uses it up, each later one still gets a second.
      *
      * @throws QuorateException after everything has been closed: if a handler was still running, a last commit failed,
      *         or records were not acknowledged
@@ -432,10 +463,12 @@ public final class QuorateClient implements AutoCloseable {
         if (closed.getAndSet(true)) {
             return;
         }
-        // Consumers come first, since their handlers may still use producers.
+        // Consumers and workers come first, since their handlers may still use producers.
         long nanos = Durations.nanos(timeout);
         long end = loop.nanoTime() + nanos;
+        workers.forEach(Worker::stop);
         List<RuntimeException> failures = consumers.closeAll(end);
+        workers.forEach(worker -> worker.endWithin(end - loop.nanoTime()).ifPresent(failures::add));
         long now = loop.nanoTime();
         long deadline = now + Math.max(end - now, Math.min(nanos, PollingConsumer.GRACE_NANOS));
         for (BatchingProducer producer : producers) {

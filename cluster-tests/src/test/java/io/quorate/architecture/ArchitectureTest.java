@@ -642,6 +642,7 @@ class ArchitectureTest {
                                         "io.quorate.client.codec",
                                         "io.quorate.client.consumer",
                                         "io.quorate.client.flow",
+                                        "io.quorate.client.queue",
                                         "io.quorate.client.security",
                                         "io.quorate.client.transaction")
                                 .and()
@@ -652,6 +653,7 @@ class ArchitectureTest {
                                         "io.quorate.client.codec",
                                         "io.quorate.client.consumer",
                                         "io.quorate.client.flow",
+                                        "io.quorate.client.queue",
                                         "io.quorate.client.security",
                                         "io.quorate.client.transaction",
                                         "javax.sql"))),

@@ -12,13 +12,13 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A record that a consumer has given up, and why. In its topic it has the key, value, time and headers of the original.
+ * A record that a consumer or a queue has given up, and why. In its topic it has the key, value, time and headers of the original.
  * Seven headers with text follow those: {@code quorate.dead.topic}, {@code .partition}, {@code .offset}, {@code .group},
- * {@code .reason}, {@code .attempts} and {@code .cause}.
+ * {@code .reason}, {@code .attempts} and {@code .cause}. A queue puts Kafka's headers {@code __dlq.errors.*} before them.
  *
  * @param origin   the partition that has the original at {@code offset}
- * @param group    the consumer group; empty for a consumer without one
- * @param attempts how often the last owner of the partition has called the handler
+ * @param group    the consumer group or the queue; empty for a consumer without one
+ * @param attempts how often the last owner of the partition has called the handler, or a queue has delivered the record
  * @param cause    the last exception and its causes, cut to {@link #MAX_CAUSE_LENGTH} characters
  * @param original the record as it was in its partition
  */

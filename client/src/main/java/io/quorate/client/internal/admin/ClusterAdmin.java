@@ -81,7 +81,7 @@ public final class ClusterAdmin implements AsyncAdmin {
                 .setPartitions(partitions)
                 .setReplicationFactor(replicationFactor)
                 .setConfig(config(options))
-                .addAllSettings(settingsOf(options))
+                .addAllSettings(settingsOf(options.settings()))
                 .build();
         String what = "creation of topic '" + topic + "'";
         return MetadataRoute.change(cluster, what, TopicServiceGrpc.getCreateTopicMethod(), request)
@@ -212,7 +212,7 @@ public final class ClusterAdmin implements AsyncAdmin {
                 .setPartitions(partitions)
                 .setReplicationFactor(replicationFactor)
                 .setConfig(config(options))
-                .addAllSettings(settingsOf(options));
+                .addAllSettings(settingsOf(options.settings()));
         return describe(topic, what)
                 .thenApply(found ->
                         groupId(requireNames(found, options, what, "nothing was changed", Outcome.NOT_APPLIED)))
@@ -294,7 +294,7 @@ public final class ClusterAdmin implements AsyncAdmin {
                 .setAtMs(
                         at.map(time -> Math.max(1, Durations.epochMillis(time))).orElse(0L))
                 .setConfig(config(changes))
-                .addAllSettings(settingsOf(changes))
+                .addAllSettings(settingsOf(changes.settings()))
                 .setDryRun(dryRun)
                 .build();
         String what = "restore of topic '" + topic + "'";
@@ -438,8 +438,8 @@ public final class ClusterAdmin implements AsyncAdmin {
         return NodeSurvey.askAll(cluster);
     }
 
-    private static List<Setting> settingsOf(TopicOptions options) {
-        return options.settings().entrySet().stream()
+    static List<Setting> settingsOf(Map<String, String> settings) {
+        return settings.entrySet().stream()
                 .map(entry -> Setting.newBuilder()
                         .setKey(entry.getKey())
                         .setValue(entry.getValue())

@@ -128,7 +128,7 @@ public final class GroupAdmin implements Groups {
                 .addAllTargets(resets.stream().map(GroupAdmin::target).toList());
     }
 
-    private static ResetTarget target(OffsetReset reset) {
+    static ResetTarget target(OffsetReset reset) {
         ResetTarget.Builder target = ResetTarget.newBuilder();
         reset.topic().ifPresent(target::setTopic);
         reset.partition().ifPresent(target::setPartition);

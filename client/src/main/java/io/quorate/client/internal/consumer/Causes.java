@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Reads a failure together with its causes, since handlers and their libraries wrap exceptions. */
-final class Causes {
+public final class Causes {
     /** Also ends a chain of causes that is a circle. */
     private static final int MOST = 64;
 
@@ -35,7 +35,7 @@ final class Causes {
                                 && refusal.metadata().containsKey(Failure.PRODUCER_STOPPED)));
     }
 
-    static String describe(Throwable failure) {
+    public static String describe(Throwable failure) {
         return String.join("; caused by ", of(failure).map(String::valueOf).toList());
     }
 

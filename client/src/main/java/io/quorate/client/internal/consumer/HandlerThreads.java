@@ -8,15 +8,25 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** The threads that call the handler of one run. With a parallelism of 1 there are none, and the caller does that. */
-final class HandlerThreads {
+/** The threads that call the handler of one run. */
+public final class HandlerThreads {
     private static final AtomicInteger NUMBER = new AtomicInteger();
 
     private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
     private final @Nullable ExecutorService pool;
 
+    /** With a parallelism of 1 there are no threads, and the caller calls the handler. */
     HandlerThreads(int parallelism) {
-        pool = parallelism == 1 ? null : Executors.newFixedThreadPool(parallelism, this::newThread);
+        this(parallelism, parallelism > 1);
+    }
+
+    private HandlerThreads(int parallelism, boolean pooled) {
+        pool = pooled ? Executors.newFixedThreadPool(parallelism, this::newThread) : null;
+    }
+
+    /** Never calls the handler on the caller's thread. */
+    public static HandlerThreads pooled(int parallelism) {
+        return new HandlerThreads(parallelism, true);
     }
 
     private Thread newThread(Runnable work) {
@@ -25,7 +35,7 @@ final class HandlerThreads {
         return thread;
     }
 
-    void execute(Runnable call) {
+    public void execute(Runnable call) {
         if (pool == null) {
             call.run();
         } else {
@@ -33,11 +43,11 @@ final class HandlerThreads {
         }
     }
 
-    boolean includeCurrent() {
+    public boolean includeCurrent() {
         return threads.contains(Thread.currentThread());
     }
 
-    boolean isAnyExiting() {
+    public boolean isAnyExiting() {
         return threads.stream().anyMatch(PollingLock::isExiting);
     }
 
@@ -45,7 +55,7 @@ final class HandlerThreads {
         threads.forEach(Thread::interrupt);
     }
 
-    void close() {
+    public void close() {
         if (pool != null) {
             pool.shutdown();
         }

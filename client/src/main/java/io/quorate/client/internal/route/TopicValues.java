@@ -10,6 +10,7 @@ import io.quorate.client.Values;
 import io.quorate.v1.GetValueRequest;
 import io.quorate.v1.GetValueResponse;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.PlainHeader;
 import io.quorate.v1.ReadRecord;
 import io.quorate.wire.Partitioner;
 import java.time.Duration;
@@ -131,13 +132,17 @@ public final class TopicValues implements Values {
                 record.getTimestampMs(),
                 Optional.of(record.getKey().toByteArray()),
                 record.getValue().toByteArray(),
-                record.getHeadersList().stream()
-                        .map(header -> header.getNoValue()
-                                ? LogRecord.Header.withoutValue(header.getName())
-                                : new LogRecord.Header(
-                                        header.getName(), header.getValue().toByteArray()))
-                        .toList(),
+                headersOf(record.getHeadersList()),
                 true,
                 record.getAppendTimeMs());
+    }
+
+    public static List<LogRecord.Header> headersOf(List<PlainHeader> headers) {
+        return headers.stream()
+                .map(header -> header.getNoValue()
+                        ? LogRecord.Header.withoutValue(header.getName())
+                        : new LogRecord.Header(
+                                header.getName(), header.getValue().toByteArray()))
+                .toList();
     }
 }

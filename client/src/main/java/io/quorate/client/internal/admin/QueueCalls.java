@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.admin;
+
+import io.grpc.MethodDescriptor;
+import io.quorate.client.QuorateException;
+import io.quorate.client.consumer.OffsetReset;
+import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.internal.route.Cluster;
+import io.quorate.client.queue.Queues;
+import io.quorate.v1.AlterQueueRequest;
+import io.quorate.v1.CreateQueueRequest;
+import io.quorate.v1.DeleteQueueRequest;
+import io.quorate.v1.DescribeQueueRequest;
+import io.quorate.v1.ListQueuesRequest;
+import io.quorate.v1.ListQueuesResponse;
+import io.quorate.v1.Queue;
+import io.quorate.v1.QueueServiceGrpc;
+import io.quorate.v1.QueueStart;
+import io.quorate.v1.ResetQueueRequest;
+import io.quorate.v1.ResetQueueResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** {@link Queues} over the client's loop. */
+public final class QueueCalls implements Queues {
+    private final Cluster cluster;
+
+    public QueueCalls(Cluster cluster) {
+        this.cluster = cluster;
+    }
+
+    @Override
+    public QueueInfo create(String queue, List<String> topics, Map<String, String> settings) {
+        CreateQueueRequest request = CreateQueueRequest.newBuilder()
+                .setQueue(queue)
+                .addAllTopics(topics)
+                .addAllSettings(ClusterAdmin.settingsOf(settings))
+                .build();
+        return info(change("creation", queue, QueueServiceGrpc.getCreateQueueMethod(), request)
+                .getQueue());
+    }
+
+    @Override
+    public QueueInfo alter(
+            String queue, Map<String, String> settings, List<String> addTopics, List<String> removeTopics) {
+        AlterQueueRequest request = AlterQueueRequest.newBuilder()
+                .setQueue(queue)
+                .addAllSettings(ClusterAdmin.settingsOf(settings))
+                .addAllAddTopics(addTopics)
+                .addAllRemoveTopics(removeTopics)
+                .build();
+        return info(change("change", queue, QueueServiceGrpc.getAlterQueueMethod(), request)
+                .getQueue());
+    }
+
+    @Override
+    public QueueInfo describe(String queue) {
+        DescribeQueueRequest request =
+                DescribeQueueRequest.newBuilder().setQueue(queue).build();
+        return info(ask("description", queue, QueueServiceGrpc.getDescribeQueueMethod(), request)
+                .getQueue());
+    }
+
+    @Override
+    public List<QueueInfo> list() {
+        List<QueueInfo> all = new ArrayList<>();
+        ListQueuesResponse page;
+        do {
+            ListQueuesRequest request = ListQueuesRequest.newBuilder()
+                    .setAfter(all.isEmpty() ? "" : all.get(all.size() - 1).name())
+                    .build();
+            page = cluster.loop()
+                    .await(MetadataRoute.ask(
+                            cluster, "list of queues", QueueServiceGrpc.getListQueuesMethod(), request));
+            page.getQueuesList().forEach(queue -> all.add(info(queue)));
+        } while (page.getMore());
+        return List.copyOf(all);
+    }
+
+    @Override
+    public SortedMap<TopicPartition, Long> reset(String queue, List<OffsetReset> resets) {
+        ResetQueueRequest request = resetRequest(queue, resets).build();
+        return starts(change("reset", queue, QueueServiceGrpc.getResetQueueMethod(), request));
+    }
+
+    @Override
+    public SortedMap<TopicPartition, Long> previewReset(String queue, List<OffsetReset> resets) {
+        ResetQueueRequest request = resetRequest(queue, resets).setDryRun(true).build();
+        return starts(ask("reset", queue, QueueServiceGrpc.getResetQueueMethod(), request));
+    }
+
+    private static ResetQueueRequest.Builder resetRequest(String queue, List<OffsetReset> resets) {
+        return ResetQueueRequest.newBuilder()
+                .setQueue(queue)
+                .addAllTargets(resets.stream().map(GroupAdmin::target).toList());
+    }
+
+    private static SortedMap<TopicPartition, Long> starts(ResetQueueResponse response) {
+        SortedMap<TopicPartition, Long> starts = new TreeMap<>();
+        for (QueueStart start : response.getStartsList()) {
+            starts.put(new TopicPartition(start.getTopic(), start.getPartition()), start.getOffset());
+        }
+        return starts;
+    }
+
+    @Override
+    public void delete(String queue) {
+        DeleteQueueRequest request =
+                DeleteQueueRequest.newBuilder().setQueue(queue).build();
+        try {
+            change("deletion", queue, QueueServiceGrpc.getDeleteQueueMethod(), request);
+        } catch (QuorateException e) {
+            // An attempt whose answer was lost may have deleted the queue.
+            if (e.kind() != QuorateException.Kind.UNKNOWN_QUEUE || e.outcome() != QuorateException.Outcome.UNKNOWN) {
+                throw e;
+            }
+        }
+    }
+
+    private static QueueInfo info(Queue queue) {
+        return new QueueInfo(
+                queue.getName(),
+                List.copyOf(queue.getTopicsList()),
+                AdminAnswers.byName(queue.getSettingsList()),
+                AdminAnswers.byName(queue.getDefaultSettingsList()));
+    }
+
+    private <Q, R> R ask(String what, String queue, MethodDescriptor<Q, R> method, Q request) {
+        return cluster.loop().await(MetadataRoute.ask(cluster, what + " of queue '" + queue + "'", method, request));
+    }
+
+    private <Q, R> R change(String what, String queue, MethodDescriptor<Q, R> method, Q request) {
+        return cluster.loop().await(MetadataRoute.change(cluster, what + " of queue '" + queue + "'", method, request));
+    }
+}

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.queue;
+
+import io.quorate.client.QuorateException;
+
+/**
+ * Works off a queue, together with any number of other workers. It takes records only for its free threads, and renews
+ * their locks while the handler runs. Its jobs go on through elections and restarts of nodes. Thread-safe.
+ *
+ * <p>A record is delivered at least once. It comes again if its worker dies, or reaches no node until the lock runs out.
+ */
+public interface Worker extends AutoCloseable {
+    /** Does one job, on a thread of the worker. */
+    @FunctionalInterface
+    interface Handler {
+        /**
+         * A return accepts the record, and an exception releases it, unless the handler has told the {@link Job} otherwise.
+         * The thread is interrupted at the processing timeout, and when the cluster says that the lock is lost. The record
+         * is then not accepted.
+         */
+        void handle(Job job) throws Exception;
+    }
+
+    /** Hears how jobs end. The methods run on the client's thread, so they must not block. */
+    interface Listener {
+        /** The cluster has flushed the outcome. */
+        default void onSettled(Job job, Job.Outcome outcome) {}
+
+        /** The job could not be settled, usually because of LOCK_LOST. Its record may come again. */
+        default void onLost(Job job, QuorateException cause) {}
+
+        /** The worker's calls fail, and it keeps trying. This is called at most once in each request timeout. */
+        default void onTrouble(QuorateException cause) {}
+    }
+
+    /**
+     * Calls the handler for each job, until the worker stops and its jobs are settled. It waits through outages of any
+     * length. An {@link Error} of the handler releases the record, stops the worker, and is thrown here.
+     *
+     * @throws QuorateException if the queue is deleted, a right is missing, this thread is interrupted, or the last jobs
+     *     could not be settled within the request timeout
+     * @throws IllegalStateException at a second call
+     */
+    void run(Handler handler);
+
+    /** Starts no further job, and does not wait. Running jobs go on. */
+    void stop();
+
+    /** Stops, and waits until the running jobs have ended and are settled. In a handler, it only stops. */
+    @Override
+    void close();
+}
