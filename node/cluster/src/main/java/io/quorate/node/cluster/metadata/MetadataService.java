@@ -159,6 +159,10 @@ public final class MetadataService implements ReplicaListener {
         return replica.appliedIndex();
     }
 
+    public EntryId appliedId() {
+        return replica.appliedId();
+    }
+
     /** Returns the nodes that belong to the cluster, by id. */
     public Collection<NodeId> members() {
         return reconciler.nodesOfMembers();

@@ -38,8 +38,8 @@ public final class DefinitionCodec {
                     .setQueue(wish.queue())
                     .setGroupId(wish.groupId())
                     .setEpoch(wish.epoch())
-                    .setFromRows(wish.fromRows())
-                    .setToRows(wish.toRows()));
+                    .setGrant(wish.grant())
+                    .setExtraRows(wish.extraRows()));
         }
         return command.build();
     }
@@ -69,8 +69,8 @@ public final class DefinitionCodec {
                                         wish.getQueue(),
                                         wish.getGroupId(),
                                         wish.getEpoch(),
-                                        wish.getFromRows(),
-                                        wish.getToRows()))
+                                        wish.getGrant(),
+                                        wish.getExtraRows()))
                                 .toList());
             case CHANGE_NOT_SET ->
                 throw new UnreadableLogException(
@@ -89,7 +89,8 @@ public final class DefinitionCodec {
             pairs.forEach(pair -> topic.addPairsBuilder()
                     .setStart(start(pair.groupId(), pair.startOffset(), pair.startGeneration()))
                     .setEpoch(pair.epoch())
-                    .setExtraRows(pair.extraRows()));
+                    .setExtraRows(pair.extraRows())
+                    .setGrant(pair.grant()));
         });
         return stored.build();
     }
@@ -108,7 +109,12 @@ public final class DefinitionCodec {
     private static Pair decode(StoredQueue.Pair pair) {
         StoredQueueStart start = pair.getStart();
         return new Pair(
-                start.getGroupId(), pair.getEpoch(), start.getOffset(), start.getGeneration(), pair.getExtraRows());
+                start.getGroupId(),
+                pair.getEpoch(),
+                start.getOffset(),
+                start.getGeneration(),
+                pair.getExtraRows(),
+                pair.getGrant());
     }
 
     private static StoredQueueStart start(long groupId, long offset, long generation) {

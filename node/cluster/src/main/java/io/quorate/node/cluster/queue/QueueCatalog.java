@@ -176,7 +176,7 @@ public final class QueueCatalog {
             topics.computeIfAbsent(partition.get().topic(), topic -> completed(topic, List.of(), epoch))
                     .set(
                             partition.get().partition(),
-                            new Pair(start.groupId(), epoch, start.offset(), start.generation(), 0));
+                            new Pair(start.groupId(), epoch, start.offset(), start.generation(), 0, 0));
         }
         QueueDefinition queue = new QueueDefinition(
                 name, named(name).map(QueueDefinition::id).orElse(epoch), epoch, define.settings(), topics);
@@ -202,17 +202,19 @@ public final class QueueCatalog {
         List<Pair> all = new ArrayList<>(known);
         groupIds.apply(topic).stream()
                 .skip(known.size())
-                .forEach(groupId -> all.add(new Pair(groupId, epoch, 0, 0, 0)));
+                .forEach(groupId -> all.add(new Pair(groupId, epoch, 0, 0, 0, 0)));
         return all;
     }
 
     private void resize(QueueChange.Wish wish, GroupName partition, RoomLedger ledger) {
         pair(wish.queue(), partition)
-                .filter(pair -> pair.epoch() == wish.epoch() && pair.extraRows() == wish.fromRows())
+                .filter(pair -> pair.epoch() == wish.epoch() && pair.grant() == wish.grant())
                 .ifPresent(pair -> {
                     QueueDefinition queue = named(wish.queue()).orElseThrow();
                     List<Pair> all = new ArrayList<>(queue.pairsOf(partition.topic()));
-                    all.set(partition.partition(), pair.withExtraRows(ledger.grant(wish.queue(), pair, wish.toRows())));
+                    all.set(
+                            partition.partition(),
+                            pair.withExtraRows(ledger.grant(wish.queue(), pair, wish.extraRows())));
                     byName.put(queue.name(), queue.with(partition.topic(), all));
                     changes++;
                 });

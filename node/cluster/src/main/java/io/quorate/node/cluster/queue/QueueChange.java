@@ -27,6 +27,6 @@ public sealed interface QueueChange {
      */
     record Resize(int clusterRows, List<Wish> wishes) implements QueueChange {}
 
-    /** Asks for another number of extra rows. It counts only while the pair has this epoch, and {@code fromRows}. */
-    record Wish(String queue, long groupId, long epoch, int fromRows, int toRows) {}
+    /** Asks for another number of extra rows. It counts only while the pair has this epoch and grant. */
+    record Wish(String queue, long groupId, long epoch, long grant, int extraRows) {}
 }

@@ -24,10 +24,11 @@ public record QueueDefinition(
      * @param epoch new at each reset. No other queue has it, in any life of the cluster
      * @param startGeneration the partition's, when the start was found; 0 if the start holds in every history
      * @param extraRows the room beyond the rows that every pair has
+     * @param grant counts the wishes for room that were applied, so that a late one takes no room that is in use again
      */
-    public record Pair(long groupId, long epoch, long startOffset, long startGeneration, int extraRows) {
+    public record Pair(long groupId, long epoch, long startOffset, long startGeneration, int extraRows, long grant) {
         Pair withExtraRows(int rows) {
-            return new Pair(groupId, epoch, startOffset, startGeneration, rows);
+            return new Pair(groupId, epoch, startOffset, startGeneration, rows, grant + 1);
         }
     }
 

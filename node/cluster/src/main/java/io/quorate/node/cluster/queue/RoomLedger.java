@@ -6,6 +6,7 @@ import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.NamespaceTable;
 import io.quorate.node.cluster.namespace.PrefixCounts;
 import io.quorate.node.cluster.queue.QueueDefinition.Pair;
+import io.quorate.node.replication.queue.QueueCopy;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -19,7 +20,8 @@ import java.util.function.Supplier;
  * row, so these limits are what bounds its memory.
  */
 public final class RoomLedger {
-    public static final int MAX_ROWS_PER_PAIR = 100_000;
+    public static final int DEFAULT_CLUSTER_ROWS = 1_000_000;
+
     /** Bounds a partition's snapshot. */
     public static final int MAX_ROWS_PER_PARTITION = 250_000;
 
@@ -55,8 +57,8 @@ public final class RoomLedger {
         long held = byPrefix.of(prefix);
         List<Bound> bounds = new ArrayList<>();
         bounds.add(new Bound(
-                MAX_ROWS_PER_PAIR - pair.extraRows(),
-                () -> "a queue may have " + MAX_ROWS_PER_PAIR + " extra rows in a partition; add partitions"));
+                QueueCopy.MAX_ROOM - QueueCopy.MIN_ROOM - pair.extraRows(),
+                () -> "a queue may have " + QueueCopy.MAX_ROOM + " rows in a partition; add partitions"));
         bounds.add(new Bound(
                 MAX_ROWS_PER_PARTITION - byPartition.getOrDefault(pair.groupId(), 0),
                 () -> "all queues of a partition may have " + MAX_ROWS_PER_PARTITION + " extra rows; add partitions"));

@@ -12,6 +12,7 @@ import io.quorate.node.cluster.report.ReportingService;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.groups.api.GroupApi;
+import io.quorate.node.groups.api.GroupOffsets;
 import io.quorate.node.groups.coordinator.Coordinator;
 import io.quorate.node.groups.coordinator.GroupCoordinatorType;
 import io.quorate.node.groups.coordinator.GroupFigures;
@@ -21,6 +22,7 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.transaction.TransactionEnd;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.transactions.coordinator.StagedOffsets;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** The parts of a node that serve consumer groups. They do nothing until a group is used. Event loop only. */
@@ -30,6 +32,8 @@ public final class ConsumerGroups implements ReportingService, StagedOffsets {
     private final LagSurvey survey;
     private final OffsetRewind rewind;
     private final LimitWatch limits;
+    private final Coordinators coordinators;
+    private final OffsetReset starts;
     private final GroupRequests api;
 
     public ConsumerGroups(NodeContext node, GroupSettings settings) {
@@ -42,7 +46,8 @@ public final class ConsumerGroups implements ReportingService, StagedOffsets {
         survey = new LagSurvey(node.loop(), runtime, catalog, finder, figures, node.time()::millis);
         rewind = new OffsetRewind(new KnownBreaks(node), catalog, node.features());
         limits = new LimitWatch(node.loop().clock(), node.warnings(), figures);
-        Coordinators coordinators = new Coordinators(runtime, questions);
+        coordinators = new Coordinators(runtime, questions);
+        starts = new OffsetReset(catalog, finder, node.time(), node.features(), "no queue was changed");
         api = new GroupRequests(node, settings, catalog, coordinators, finder, rewind);
         RelayCodec.register(questions, api.kafkaOffsets());
     }
@@ -55,6 +60,20 @@ public final class ConsumerGroups implements ReportingService, StagedOffsets {
     @Override
     public GroupApi api() {
         return api;
+    }
+
+    /** Asks the coordinator whether a consumer group has this name. The registry here must be current. */
+    public void exists(String group, Consumer<Result<Boolean>> answer) {
+        coordinators.exists(group, answer);
+    }
+
+    /** Finds the positions at which a queue would start. Each target must name its topic. */
+    public void findStarts(
+            String queue, List<GroupOffsets.Target> targets, Consumer<Result<List<GroupOffsets.Position>>> answer) {
+        GroupOffsets.Reset reset = new GroupOffsets.Reset(queue, targets, true, 0);
+        RequestChecks.reset(reset)
+                .ifPresentOrElse(
+                        invalid -> answer.accept(new Result.Refused<>(invalid)), () -> starts.find(reset, answer));
     }
 
     public GroupFigures figures() {

@@ -40,6 +40,19 @@ record Coordinators(CoordinatorRuntime<Coordinator> runtime, Questions questions
         }
     }
 
+    void exists(String group, Consumer<Result<Boolean>> answer) {
+        if (runtime.partitions() == 0) {
+            answer.accept(new Result.Ok<>(false));
+            return;
+        }
+        int home = runtime.homeOf(group);
+        questions.askLeader(
+                runtime.nameOf(home),
+                new ListGroups(home),
+                listed -> answer.accept(
+                        listed.map(all -> all.stream().map(Summary::name).anyMatch(group::equals))));
+    }
+
     void list(Consumer<Result<List<Summary>>> answer) {
         gather(
                 (partition, done) -> questions.askLeader(runtime.nameOf(partition), new ListGroups(partition), done),

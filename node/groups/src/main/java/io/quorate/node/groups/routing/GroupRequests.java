@@ -10,6 +10,7 @@ import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.coordinator.Attempts;
 import io.quorate.node.cluster.coordinator.CoordinatorLocation;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
+import io.quorate.node.cluster.queue.QueueCatalog;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.groups.api.ClassicGroupApi;
@@ -51,6 +52,7 @@ final class GroupRequests implements GroupApi {
     private final OffsetFinder finder;
     private final OffsetReset resets;
     private final OffsetRewind rewind;
+    private final QueueCatalog queues;
 
     GroupRequests(
             NodeContext node,
@@ -65,7 +67,8 @@ final class GroupRequests implements GroupApi {
         this.attempts = coordinators.runtime().attempts();
         this.finder = finder;
         this.rewind = rewind;
-        this.resets = new OffsetReset(catalog, finder, node.time(), node.features());
+        this.resets = new OffsetReset(catalog, finder, node.time(), node.features(), "nothing was reset");
+        this.queues = node.registry().queues();
     }
 
     <T> void serve(Optional<Refusal> invalid, long sizeBytes, Consumer<Result<T>> answer, Attempts.Step<T> step) {
@@ -91,6 +94,16 @@ final class GroupRequests implements GroupApi {
         return atCoordinator(group, creates, (coordinator, answer) -> coordinators
                 .runtime()
                 .whenCurrent(answer, () -> rewind.unlessMoving(group, answer, () -> step.accept(coordinator, answer))));
+    }
+
+    /** Refuses a request that would create a group with the name of a queue. If both are created at once, both work. */
+    Result<Boolean> requireOwnName(Coordinator coordinator, String group) {
+        return queues.named(group).isEmpty() || coordinator.group(group).isPresent()
+                ? new Result.Ok<>(true)
+                : new Result.Refused<>(Refusal.of(
+                                Reason.GROUP_CONFLICT,
+                                "\"" + group + "\" is the name of a queue; choose another name for the consumer group")
+                        .with("group", group));
     }
 
     /** Goes on with the result of a look-up. If it fails, the topic may be new, so it is repeated on a current registry. */
@@ -135,6 +148,7 @@ final class GroupRequests implements GroupApi {
         MemberStream stream = new MemberStream(sink);
         Attempts.Step<Boolean> step = atCoordinator(hello.group(), true, (coordinator, done) -> coordinators
                 .requireWideUnless(RequestChecks.isNarrow(hello), RequestChecks.WIDE_MEMBERS)
+                .flatMap(on -> requireOwnName(coordinator, hello.group()))
                 .orRefuse(done, on -> join(coordinator, hello, stream, done)));
         serve(
                 RequestChecks.hello(hello, settings),
@@ -210,7 +224,8 @@ final class GroupRequests implements GroupApi {
                 && commit.offsets().stream()
                         .anyMatch(offset -> offset.partition().groupId() == 0);
         BiConsumer<Coordinator, Consumer<Result<List<Long>>>> step =
-                (coordinator, done) -> commit(coordinator, commit, source, done);
+                (coordinator, done) -> requireOwnName(coordinator, commit.group())
+                        .orRefuse(done, own -> commit(coordinator, commit, source, done));
         serve(
                 RequestChecks.commit(commit).or(() -> RequestChecks.source(source)),
                 REQUEST_BYTES + (long) ITEM_BYTES * commit.offsets().size() + 3 * RequestChecks.textBytes(commit),
@@ -321,7 +336,8 @@ final class GroupRequests implements GroupApi {
                 RequestChecks.reset(reset),
                 QUERY_BYTES + (long) ITEM_BYTES * reset.targets().size(),
                 answer,
-                withCurrentTopics(reset.group(), true, (coordinator, done) -> resets.run(coordinator, reset, done)));
+                withCurrentTopics(reset.group(), true, (coordinator, done) -> requireOwnName(coordinator, reset.group())
+                        .orRefuse(done, own -> resets.run(coordinator, reset, done))));
     }
 
     @Override

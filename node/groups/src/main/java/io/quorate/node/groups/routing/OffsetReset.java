@@ -33,8 +33,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Turns the targets of a reset into offsets, and stores them. A refusal that names a topic has it in its metadata too,
  * so that it can be hidden from a caller who may not know that topic. Event loop only.
+ *
+ * @param failure begins the message of a refusal
  */
-record OffsetReset(TopicCatalog catalog, OffsetFinder finder, ClusterClock time, Features features) {
+record OffsetReset(TopicCatalog catalog, OffsetFinder finder, ClusterClock time, Features features, String failure) {
     private static final Comparator<TopicPartition> BY_NAME =
             Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
@@ -85,14 +87,24 @@ record OffsetReset(TopicCatalog catalog, OffsetFinder finder, ClusterClock time,
                 .map(found -> target.partition().isPresent() ? List.of(found) : catalog.partitionsOf(target.topic()));
     }
 
-    private void carryOut(
-            Coordinator coordinator, GroupOffsets.Reset reset, Plan plan, Consumer<Result<GroupOffsets>> answer) {
+    /** Only finds the positions. Each target must name its topic. */
+    void find(GroupOffsets.Reset reset, Consumer<Result<List<Position>>> answer) {
+        plan(reset, new Result.Ok<>(new GroupOffsets(0, List.of()))).orRefuse(answer, plan -> find(plan, answer));
+    }
+
+    private void find(Plan plan, Consumer<Result<List<Position>>> answer) {
         List<Place> places = new ArrayList<>();
         plan.targets()
                 .forEach((partition, target) -> places.add(
                         new Place(partition.groupId(), target.to() == To.TIME ? target.value() : Place.END)));
-        finder.find(places, true, result -> result.flatMap(found -> positions(plan, found))
-                .orRefuse(answer, positions -> {
+        finder.find(places, true, result -> answer.accept(result.flatMap(found -> positions(plan, found))));
+    }
+
+    private void carryOut(
+            Coordinator coordinator, GroupOffsets.Reset reset, Plan plan, Consumer<Result<GroupOffsets>> answer) {
+        find(
+                plan,
+                found -> found.orRefuse(answer, positions -> {
                     if (reset.dryRun()) {
                         answer.accept(new Result.Ok<>(new GroupOffsets(plan.generation(), positions)));
                     } else {
@@ -131,7 +143,7 @@ record OffsetReset(TopicCatalog catalog, OffsetFinder finder, ClusterClock time,
 
     private Result<Position> position(TopicPartition partition, Target target, @Nullable FoundOffset found) {
         if (found == null) {
-            return Attempts.later("nothing was reset, because no leader of " + partition + " answers");
+            return Attempts.later(failure + ", because no leader of " + partition + " answers");
         }
         Marks marks = found.marks();
         long offset =
@@ -143,8 +155,8 @@ record OffsetReset(TopicCatalog catalog, OffsetFinder finder, ClusterClock time,
         if (offset < marks.lowWatermark() || offset > marks.highWatermark()) {
             return new Result.Refused<>(Refusal.of(
                             offset < marks.lowWatermark() ? Reason.TRIMMED : Reason.BEYOND_TAIL,
-                            "nothing was reset: a position in " + partition + " is from " + marks.lowWatermark()
-                                    + " to " + marks.highWatermark() + ", not " + offset)
+                            failure + ": a position in " + partition + " is from " + marks.lowWatermark() + " to "
+                                    + marks.highWatermark() + ", not " + offset)
                     .with("low_watermark", marks.lowWatermark())
                     .with("high_watermark", marks.highWatermark()));
         }

@@ -48,7 +48,7 @@ public interface QueueAdminApi extends ServiceApi<QueueAdminApi> {
     /**
      * Starts partitions anew, all or none, and answers with their starts in order.
      *
-     * @param targets one without a topic means all topics of the queue. A topic that the queue lacks is refused
+     * @param targets one without a topic means all topics of the queue. A topic that the queue lacks joins it
      */
     void reset(String queue, List<Target> targets, boolean dryRun, Consumer<Result<List<Start>>> answer);
 

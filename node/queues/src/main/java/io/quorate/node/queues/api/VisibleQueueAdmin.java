@@ -23,13 +23,12 @@ record VisibleQueueAdmin(QueueAdminApi all, Grant grant) implements QueueAdminAp
     }
 
     @Override
-    public void alter(String queue, QueueAdminApi.Edit edit, Consumer<Result<QueueDefinition>> answer) {
+    public void alter(String queue, Edit edit, Consumer<Result<QueueDefinition>> answer) {
         all.alter(queue, edit, grant.showing(VisibleQueueAdmin::ofQueue, answer));
     }
 
     @Override
-    public void reset(
-            String queue, List<Target> targets, boolean dryRun, Consumer<Result<List<QueueAdminApi.Start>>> answer) {
+    public void reset(String queue, List<Target> targets, boolean dryRun, Consumer<Result<List<Start>>> answer) {
         all.reset(
                 queue,
                 targets,
