@@ -76,6 +76,7 @@ class ArchitectureTest {
             "queue",
             "partition",
             "keys",
+            "delivery",
             "archive",
             "tiering",
             "compaction",

@@ -115,6 +115,11 @@ public final class RecordCursor {
         return Math.max(0, valueLength);
     }
 
+    /** Size of the current record's key, value and headers, with their lengths. */
+    public int contentBytes() {
+        return limit - fieldsAt;
+    }
+
     /** Copies of the current record's headers. Names that are not UTF-8 have replacement characters. */
     public List<RecordHeader> headers() {
         if (headerCount == 0) {

@@ -2,6 +2,7 @@
 package io.quorate.node.api;
 
 import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchFilter;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
@@ -38,5 +39,12 @@ public record StoredBatch(
     public RecordBatch open() throws InvalidBatchException {
         int holes = Math.toIntExact(nextOffset - baseOffset - recordCount);
         return RecordBatch.at(baseOffset, holes, payload.array(), payload.arrayOffset(), payload.size());
+    }
+
+    /** The batch for a piece that was cut out of this one. */
+    public StoredBatch part(BatchFilter.Piece piece) {
+        Payload bytes = Payload.wrap(piece.bytes().array(), 0, piece.bytes().limit());
+        return new StoredBatch(
+                piece.baseOffset(), piece.nextOffset(), piece.recordCount(), generation, appendTimeMillis, bytes);
     }
 }

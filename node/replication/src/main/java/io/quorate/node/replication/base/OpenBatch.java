@@ -2,7 +2,6 @@
 package io.quorate.node.replication.base;
 
 import io.quorate.node.api.StoredBatch;
-import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchFilter;
 import io.quorate.wire.BatchHeader;
 import io.quorate.wire.InvalidBatchException;
@@ -94,13 +93,7 @@ public final class OpenBatch {
         RecordCursor original = records.cursor();
         int[] same = {0};
         for (BatchFilter.Piece piece : BatchFilter.keep(records, indexes)) {
-            OpenBatch batch = of(new StoredBatch(
-                    piece.baseOffset(),
-                    piece.nextOffset(),
-                    piece.recordCount(),
-                    stored.generation(),
-                    stored.appendTimeMillis(),
-                    Payload.wrap(piece.bytes().array(), 0, piece.bytes().limit())));
+            OpenBatch batch = of(stored.part(piece));
             batch.forEach(record -> same[0] += nextOf(original, indexes) && isSame(record, original) ? 1 : 0);
             kept.add(batch);
         }

@@ -14,6 +14,8 @@ import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.compaction.BaseKeeper;
 import io.quorate.node.replication.compaction.Compactor;
 import io.quorate.node.replication.compaction.RoomMaker;
+import io.quorate.node.replication.delivery.NodeQueues;
+import io.quorate.node.replication.delivery.PartitionQueues;
 import io.quorate.node.replication.partition.ByteLimits;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionReplica;
@@ -27,11 +29,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Hosts the replica of a partition with records, and the keeper of its base. */
+/** Hosts the replica of a partition with records, its queues, and the keeper of its base. */
 final class HostedPartition implements HostedReplica {
     private final PartitionReplica partition;
     private final Compactor compactor;
     private final RoomMaker room;
+    private final PartitionQueues queues;
 
     /** Null until the topic is compacted or tiered, or any replica turns out to have a base. */
     private @Nullable BaseKeeper keeper;
@@ -45,6 +48,7 @@ final class HostedPartition implements HostedReplica {
     HostedPartition(
             PartitionReplica partition,
             Compactor compactor,
+            NodeQueues shared,
             ByteLimits limits,
             HeldBase base,
             TopicSettings settings,
@@ -54,6 +58,8 @@ final class HostedPartition implements HostedReplica {
         this.mayRecycle = mayRecycle;
         this.room = new RoomMaker(partition, compactor, limits, this::hasten);
         partition.afterEachApply(room::onApplied);
+        this.queues = new PartitionQueues(partition, shared);
+        partition.deliverWith(queues);
         if (base.floor() > 0) {
             replica().baseState().hold(base);
             keeper();
@@ -63,6 +69,10 @@ final class HostedPartition implements HostedReplica {
 
     PartitionReplica partition() {
         return partition;
+    }
+
+    PartitionQueues queues() {
+        return queues;
     }
 
     private BaseKeeper keeper() {
@@ -153,6 +163,7 @@ final class HostedPartition implements HostedReplica {
         }
         partition.housekeep();
         replica().run(room::housekeep);
+        replica().run(() -> queues.housekeep(settings));
     }
 
     private void hasten() {

@@ -15,9 +15,10 @@ import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.RecordSearch;
-import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TransactionRef;
+import io.quorate.node.replication.delivery.Dispatcher;
+import io.quorate.node.replication.delivery.PartitionQueues;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.keys.LatestValues;
 import io.quorate.node.replication.partition.PartitionReplica;
@@ -104,44 +105,53 @@ public record LocalPartitions(LocalReplicas replicas, LatestValues values) imple
         replicas.find(name).orRefuse(answer, hosted -> hosted.acceptLoss(gone, answer));
     }
 
+    @Override
+    public void lock(GroupName name, LockRequest request, Consumer<Result<Delivery>> answer) {
+        askQueue(name, request.queue(), answer, found -> found.lock(request, answer));
+    }
+
+    @Override
+    public void settle(
+            GroupName name, String queue, List<Settlement> settlements, Consumer<Result<List<Boolean>>> answer) {
+        askQueue(name, queue, answer, found -> found.settle(settlements, answer));
+    }
+
+    @Override
+    public void awaitWork(GroupName name, String queue, long timeoutMillis, Consumer<Result<Boolean>> answer) {
+        askQueue(name, queue, answer, found -> found.awaitWork(timeoutMillis, answer));
+    }
+
+    @Override
+    public void readDead(
+            GroupName name, String queue, int maxRecords, int maxBytes, Consumer<Result<DeadRecords>> answer) {
+        askQueue(name, queue, answer, found -> found.readDead(maxRecords, maxBytes, answer));
+    }
+
+    @Override
+    public void dropDead(
+            GroupName name, String queue, long epoch, List<Long> offsets, Consumer<Result<Boolean>> answer) {
+        askQueue(name, queue, answer, found -> found.dropDead(epoch, offsets, answer));
+    }
+
+    @Override
+    public void syncQueues(GroupName name, Consumer<Result<List<QueueFigures>>> answer) {
+        askQueues(name, answer, queues -> queues.sync(answer));
+    }
+
+    private <T> void askQueue(GroupName name, String queue, Consumer<Result<T>> answer, Consumer<Dispatcher> request) {
+        askQueues(name, answer, queues -> queues.find(queue).orRefuse(answer, request));
+    }
+
+    private <T> void askQueues(GroupName name, Consumer<Result<T>> answer, Consumer<PartitionQueues> request) {
+        replicas.find(name).map(HostedPartition.class::cast).orRefuse(answer, hosted -> hosted.replica()
+                .run(() -> request.accept(hosted.queues())));
+    }
+
     private <T> void ask(GroupName name, Consumer<Result<T>> answer, Consumer<PartitionReplica> request) {
         find(name).orRefuse(answer, partition -> partition.run(request));
     }
 
     private Result<PartitionReplica> find(GroupName name) {
         return replicas.find(name).map(hosted -> ((HostedPartition) hosted).partition());
-    }
-
-    @Override
-    public void lock(GroupName name, LockRequest request, Consumer<Result<Delivery>> answer) {
-        answer.accept(new Result.Refused<>(Refusal.internalError()));
-    }
-
-    @Override
-    public void settle(
-            GroupName name, String queue, List<Settlement> settlements, Consumer<Result<List<Boolean>>> answer) {
-        answer.accept(new Result.Refused<>(Refusal.internalError()));
-    }
-
-    @Override
-    public void awaitWork(GroupName name, String queue, long timeoutMillis, Consumer<Result<Boolean>> answer) {
-        answer.accept(new Result.Refused<>(Refusal.internalError()));
-    }
-
-    @Override
-    public void readDead(
-            GroupName name, String queue, int maxRecords, int maxBytes, Consumer<Result<DeadRecords>> answer) {
-        answer.accept(new Result.Refused<>(Refusal.internalError()));
-    }
-
-    @Override
-    public void dropDead(
-            GroupName name, String queue, long epoch, List<Long> offsets, Consumer<Result<Boolean>> answer) {
-        answer.accept(new Result.Refused<>(Refusal.internalError()));
-    }
-
-    @Override
-    public void syncQueues(GroupName name, Consumer<Result<List<QueueFigures>>> answer) {
-        answer.accept(new Result.Refused<>(Refusal.internalError()));
     }
 }

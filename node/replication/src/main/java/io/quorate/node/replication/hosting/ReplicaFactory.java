@@ -7,6 +7,7 @@ import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.archive.ArchivedReplica;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.compaction.Compactor;
+import io.quorate.node.replication.delivery.NodeQueues;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
@@ -36,6 +37,7 @@ public final class ReplicaFactory {
     private final ReplicaReports replicas;
     private final Prng prng;
     private final Compactor compactor;
+    private final NodeQueues queues;
     /** By topic, for those whose logs hold commands. */
     private final Map<String, HostedReplica.Starter> starters = new LinkedHashMap<>();
 
@@ -49,6 +51,7 @@ public final class ReplicaFactory {
         this.segmentBytes = directories.segmentBytes();
         this.replicas = replicas;
         this.prng = prng;
+        this.queues = new NodeQueues(context.loop().clock());
         this.compactor = new Compactor(directories.bases(), segmentBytes, replicas::count, prng);
     }
 
@@ -70,9 +73,13 @@ public final class ReplicaFactory {
         return coordinators;
     }
 
-    public void findQueuesIn(QueueRegistry registry) {}
+    public void findQueuesIn(QueueRegistry registry) {
+        queues.setRegistry(registry);
+    }
 
-    public void reportDeadRecordsTo(DeadRecords.Listener listener) {}
+    public void reportDeadRecordsTo(DeadRecords.Listener listener) {
+        queues.setSender(listener);
+    }
 
     public void limitBytes(ByteLimits limits) {
         this.limits = limits;
@@ -114,6 +121,6 @@ public final class ReplicaFactory {
         TopicSettings settings = slot.wanted.settings();
         PartitionReplica partition =
                 new PartitionReplica(context, name, opened.log(), cores, logs, coordinators, limits, settings);
-        return new HostedPartition(partition, compactor, limits, opened.base(), settings, recycling);
+        return new HostedPartition(partition, compactor, queues, limits, opened.base(), settings, recycling);
     }
 }

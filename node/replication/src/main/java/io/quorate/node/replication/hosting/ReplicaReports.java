@@ -116,7 +116,9 @@ public final class ReplicaReports {
 
     /** By name. Empty unless the replica leads. The figures include changes that are not committed yet. */
     public List<QueueFigures> queues(long groupId) {
-        return List.of();
+        return running(groupId).orElse(null) instanceof HostedPartition hosted
+                ? hosted.queues().figures()
+                : List.of();
     }
 
     /** Empty unless the replica is open. */

@@ -161,7 +161,7 @@ public final class GenerationLookup {
                 store -> {
                     List<Break> breaks = new ArrayList<>(inBase);
                     starts.forEach((index, term) -> {
-                        Breaks.Place place = place(store, term, term == trimmedTerm, index, applied)
+                        Breaks.Place place = place(store, term, term == trimmedTerm, index, applied, end)
                                 .orElse(new Breaks.Place(term, end, nowMillis));
                         long before = termsBefore.getOrDefault(index, 0L);
                         breaks.add(new Break(
@@ -186,14 +186,21 @@ public final class GenerationLookup {
                 .map(Doubt.class::cast);
     }
 
-    /** Empty if no record follows. Runs on the read thread. Only the entries of elections and trims come before one. */
+    /** Empty if no record follows. Runs on the read thread. Millions of queue commands may come before one. */
     private static Optional<Breaks.Place> place(
-            LogStore store, long generation, boolean isTrimmed, long fromIndex, long toIndex) {
-        for (long index = fromIndex; index <= toIndex; index++) {
+            LogStore store, long generation, boolean isTrimmed, long fromIndex, long toIndex, long endOffset) {
+        for (long index = fromIndex; index <= toIndex; ) {
             LogEntry entry = LogEntries.onDisk(store, index);
             if (entry.type() == EntryType.RECORDS) {
                 long sinceMillis = entry.timestampMillis() - (isTrimmed ? SKEW_MILLIS : 0);
                 return Optional.of(new Breaks.Place(generation, entry.baseOffset(), sinceMillis));
+            }
+            if (!PartitionCodec.isForQueues(entry)) {
+                index++;
+            } else if (entry.baseOffset() < endOffset) {
+                index = store.indexOfOffset(entry.baseOffset());
+            } else {
+                break;
             }
         }
         return Optional.empty();

@@ -4,11 +4,17 @@ package io.quorate.node.replication.partition;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.queue.QueueCodec;
+import io.quorate.node.replication.queue.QueueCommand;
+import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.transaction.MarkerCodec;
 import io.quorate.node.replication.transaction.TransactionTable;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -19,6 +25,7 @@ import java.util.function.Function;
  *   command   version 1 (1) | kind 1: trim (1) | low-water mark (8) | first index to keep (8)
  *             version 1 (1) | kind 2: doubt (1) | first offset (8) | offset after the last (8)
  *             version 1 (1) | kind 3: marker (1) | see {@link MarkerCodec}
+ *             version 1 (1) | kind 4: queues (1) | see {@link QueueCodec}
  *   state     version 1 (1) | low-water mark (8) | first index to keep (8) | number of producers (4)
  *             then each producer, the one that appended least recently first:
  *             producer id (8) | epoch (4) | number of ranges (4) | ranges: first sequence, count, base offset (24 each)
@@ -27,6 +34,7 @@ import java.util.function.Function;
  *             version 4, only after a marker: as version 3, and then the transactions; see {@link MarkerCodec}
  *             version 5, only after a marker that keeps sequences: as version 4, and then two lists of a {@link FieldWriter}:
  *             the ids of the producers with transactions, and for each forgotten one: id | epoch | next sequence
+ *             version 6, only after a queue (1) | the commands that build the queues | the state in an earlier version
  * </pre>
  */
 final class PartitionCodec {
@@ -34,10 +42,12 @@ final class PartitionCodec {
     private static final byte TRIM = 1;
     private static final byte DOUBT = 2;
     private static final byte MARKER = 3;
+    private static final byte QUEUE = 4;
     private static final byte VERSION_WITH_DOUBT = 2;
     private static final byte VERSION_WITH_KEYS = 3;
     private static final byte VERSION_WITH_TRANSACTIONS = 4;
     private static final byte VERSION_WITH_SEQUENCES = 5;
+    private static final byte VERSION_WITH_QUEUES = 6;
     private static final int DOUBT_BYTES = 2 * Long.BYTES;
     private static final int COMMAND_BYTES = 2 + 2 * Long.BYTES;
     private static final int STATE_BYTES = 1 + 2 * Long.BYTES;
@@ -51,6 +61,9 @@ final class PartitionCodec {
         return switch (command.kind()) {
             case TRIM -> encode(TRIM, ((Trim) command).lowWatermark(), ((Trim) command).keepFromIndex());
             case DOUBT -> encode(DOUBT, ((Doubt) command).fromOffset(), ((Doubt) command).toOffset());
+            case QUEUE ->
+                QueueCodec.write(new FieldWriter().number(VERSION).number(QUEUE), ((QueueCommands) command).commands())
+                        .toPayload();
             case MARKER -> {
                 FieldWriter out = new FieldWriter().number(VERSION).number(MARKER);
                 MarkerCodec.write(out, ((MarkerCommand) command).marker());
@@ -78,6 +91,9 @@ final class PartitionCodec {
         if (kind == MARKER) {
             return new MarkerCommand(readRest(bytes, MarkerCodec::readMarker));
         }
+        if (kind == QUEUE) {
+            return new QueueCommands(readRest(bytes, QueueCodec::read));
+        }
         if (payload.size() != COMMAND_BYTES) {
             throw unknownCommand(payload);
         }
@@ -88,9 +104,17 @@ final class PartitionCodec {
         };
     }
 
+    static boolean isForQueues(LogEntry entry) {
+        Payload payload = entry.payload();
+        return entry.type() == EntryType.COMMAND
+                && payload.size() >= 2
+                && payload.array()[payload.arrayOffset()] == VERSION
+                && payload.array()[payload.arrayOffset() + 1] == QUEUE;
+    }
+
     private static <T> T readRest(ByteBuffer bytes, Function<FieldReader, T> reader) {
         FieldReader in = new FieldReader(
-                Payload.wrap(bytes.array(), bytes.position(), bytes.remaining()), "a partition's transaction");
+                Payload.wrap(bytes.array(), bytes.position(), bytes.remaining()), "a partition's transaction or queue");
         bytes.position(bytes.limit());
         T value = reader.apply(in);
         in.expectEnd();
@@ -135,6 +159,23 @@ final class PartitionCodec {
                     next -> out.number(next.producerId()).number(next.epoch()).number(next.sequence()));
         });
         return out.toPayload();
+    }
+
+    /** Adds the {@linkplain QueueTable#state queues} to the rest of a state. */
+    static Payload withQueues(List<QueueCommand> queues, Payload rest) {
+        return queues.isEmpty()
+                ? rest
+                : QueueCodec.write(new FieldWriter().number(VERSION_WITH_QUEUES), queues)
+                        .fields(rest)
+                        .toPayload();
+    }
+
+    /** Reads the queues of a state into the table, and returns the rest for {@link #decodeState}. */
+    static Payload restoreQueues(Payload state, QueueTable queues) {
+        FieldReader in = new FieldReader(state, "a partition's state");
+        boolean hasQueues = in.number() == VERSION_WITH_QUEUES;
+        queues.restore(hasQueues ? QueueCodec.read(in) : List.of());
+        return hasQueues ? in.rest() : state;
     }
 
     private static int sizeOf(ProducerTable.View producers) {

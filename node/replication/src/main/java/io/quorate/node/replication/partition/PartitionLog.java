@@ -182,7 +182,7 @@ public class PartitionLog {
     }
 
     /** Whether a read from this offset needs the bucket. */
-    boolean isCold(long offset) {
+    public boolean isCold(long offset) {
         return offset < baseFloor() && packed.coldPackAt(offset).isPresent();
     }
 
@@ -238,6 +238,11 @@ public class PartitionLog {
         }
         Chunk chunk = Chunk.of(from, recent, this::visiblePart, sweep());
         return filters ? chunk.committedPart(outcomesFrom(from.offset())) : chunk;
+    }
+
+    /** The chunk of {@link #scanCommitted} if that needs no disk, and otherwise null. */
+    public @Nullable Chunk recentCommitted(long offset, int maxBytes) {
+        return readAtOnce(new Place(offset), maxBytes, true);
     }
 
     /** Reads a chunk in a turn. A shortage of files is no fault: after a pause, the answer has got no further. */

@@ -2,6 +2,8 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.queue.QueueCommand;
+import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.transaction.AbortedRange;
 import io.quorate.node.replication.transaction.Marker;
 import io.quorate.node.replication.transaction.TransactionTable;
@@ -13,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Applies a partition's entries without a replica, to learn the state of its transactions. One thread. */
+/** Applies a partition's entries without a replica, to learn the state of its transactions and queues. One thread. */
 public final class PartitionReplay {
 
     private final PartitionStateMachine machine;
@@ -63,6 +65,17 @@ public final class PartitionReplay {
                         && command.marker() instanceof Marker.AbortPage page
                 ? Optional.of(page.ranges())
                 : Optional.empty();
+    }
+
+    /** Empty unless the entry changes queues. */
+    public static List<QueueCommand> queueCommandsIn(LogEntry entry) {
+        return PartitionCodec.isForQueues(entry)
+                ? ((QueueCommands) PartitionCodec.decodeCommand(entry.payload())).commands()
+                : List.of();
+    }
+
+    public QueueTable queues() {
+        return machine.queues();
     }
 
     public TransactionTable transactions() {

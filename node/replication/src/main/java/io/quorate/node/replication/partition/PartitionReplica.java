@@ -25,6 +25,8 @@ import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.queue.QueueCommand;
+import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.replica.Proposals;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
@@ -55,6 +57,15 @@ import org.jspecify.annotations.Nullable;
  * earlier leaders committed, so it misses no duplicate and hides no committed record. Event loop only.
  */
 public final class PartitionReplica implements ReplicaListener {
+    /** Follows the replica from a package above this one. */
+    public interface Observer {
+        /** Entries were applied, and their proposals answered. */
+        void onApplied();
+
+        /** The replica has lost its leadership, or has stopped. */
+        default void onLeadershipEnded() {}
+    }
+
     private final DiskSpace space;
     private final GroupName name;
     private final PartitionStateMachine machine;
@@ -66,6 +77,7 @@ public final class PartitionReplica implements ReplicaListener {
     private final PartitionReads reads;
     private final LogTrimmer trimmer;
     private Runnable afterApply = () -> {};
+    private Observer delivery = () -> {};
     private long ledTerm;
     private boolean stopped;
 
@@ -193,9 +205,10 @@ public final class PartitionReplica implements ReplicaListener {
         reportTraced();
     }
 
+    /** The commands of queues count as records, because workers can send them without end. */
     private static boolean carriesRecords(AppendRequest append) {
         for (LogEntry entry : append.entries()) {
-            if (entry.type() == EntryType.RECORDS) {
+            if (entry.type() == EntryType.RECORDS || PartitionCodec.isForQueues(entry)) {
                 return true;
             }
         }
@@ -228,6 +241,7 @@ public final class PartitionReplica implements ReplicaListener {
         transactions.abandon();
         appends.releaseHeld();
         proposals.abandon();
+        delivery.onLeadershipEnded();
         reads.refuseAll(toReaders);
         replica.stop(onClosed);
     }
@@ -245,11 +259,11 @@ public final class PartitionReplica implements ReplicaListener {
     }
 
     /** Empty if this node leads the partition and may serve it. */
-    Optional<Refusal> whyNotLeading() {
+    public Optional<Refusal> whyNotLeading() {
         return proposals.whyNotLeading();
     }
 
-    Refusal notLeading() {
+    public Refusal notLeading() {
         return proposals.notLeading();
     }
 
@@ -277,6 +291,25 @@ public final class PartitionReplica implements ReplicaListener {
         tail(
                 Freshness.of(ReadConsistency.LEADER),
                 confirmed -> answer.accept(confirmed.map(marks -> transactions.producers())));
+    }
+
+    // ---- queues
+
+    public void deliverWith(Observer queues) {
+        delivery = queues;
+    }
+
+    /** The applied state. */
+    public QueueTable queues() {
+        return machine.queues();
+    }
+
+    /** Proposes one entry. Returns false if Raft does not admit it now; there is no answer then. */
+    public boolean offerQueueCommands(List<QueueCommand> commands, Consumer<Result<Boolean>> answer) {
+        Payload entry = PartitionCodec.encode(new QueueCommands(commands));
+        return proposals
+                .offer(entry, result -> answer.accept(result.map(applied -> true)))
+                .isEmpty();
     }
 
     // ---- traces
@@ -386,6 +419,7 @@ public final class PartitionReplica implements ReplicaListener {
         proposals.answer();
         transactions.onApplied();
         reads.onApplied();
+        delivery.onApplied();
         afterApply.run();
     }
 
@@ -421,6 +455,7 @@ public final class PartitionReplica implements ReplicaListener {
         transactions.abandon();
         appends.redirectHeld();
         reads.refuseLeaderReads(notLeading());
+        delivery.onLeadershipEnded();
     }
 
     @Override

@@ -5,6 +5,8 @@ import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.queue.QueueCommand;
+import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.transaction.Marker;
 import io.quorate.node.replication.transaction.TransactionTable;
 import io.quorate.raft.log.EntryId;
@@ -13,12 +15,14 @@ import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The state of a partition apart from its records: the next offset, the start of the log, the producers' sequences
- * and their transactions. It depends only on the log, so replicas that have applied the same entries have the same state.
+ * The state of a partition apart from its records: the next offset, the start of the log, the producers' sequences,
+ * their transactions, and the queues. It depends only on the log, so replicas that have applied the same entries have the
+ * same state.
  *
  * <p>Invariants: every entry starts at the offset where the previous one ended. The low-water mark never falls, and is
  * never above the next offset.
@@ -28,6 +32,7 @@ public final class PartitionStateMachine implements StateMachine {
     private final BiConsumer<EntryId, PartitionCommand> onCommand;
     private final ProducerTable producers = new ProducerTable();
     private final TransactionTable transactions = new TransactionTable();
+    private final QueueTable queues = new QueueTable();
 
     private long nextOffset;
     private long lowWatermark;
@@ -44,7 +49,8 @@ public final class PartitionStateMachine implements StateMachine {
     @Override
     public void restore(GroupSnapshot snapshot) {
         producers.clear();
-        Trim begin = PartitionCodec.decodeState(snapshot.state(), producers, transactions);
+        Payload rest = PartitionCodec.restoreQueues(snapshot.state(), queues);
+        Trim begin = PartitionCodec.decodeState(rest, producers, transactions);
         nextOffset = snapshot.nextOffset();
         appliedTerm = snapshot.last().term();
         lastGeneration = nextOffset == 0 ? 0 : appliedTerm;
@@ -57,7 +63,8 @@ public final class PartitionStateMachine implements StateMachine {
         Trim begin = new Trim(lowWatermark, keepFromIndex);
         ProducerTable.View view = producers.view();
         Optional<TransactionTable.State> state = transactions.state();
-        return () -> PartitionCodec.encode(begin, view, state);
+        List<QueueCommand> progress = queues.state();
+        return () -> PartitionCodec.withQueues(progress, PartitionCodec.encode(begin, view, state));
     }
 
     /** The high-water mark. */
@@ -98,6 +105,10 @@ public final class PartitionStateMachine implements StateMachine {
         return transactions;
     }
 
+    QueueTable queues() {
+        return queues;
+    }
+
     /** The switch is an expression, because only then the compiler demands every kind. */
     private void carryOut(PartitionCommand command, LogEntry entry) {
         Runnable change =
@@ -105,6 +116,7 @@ public final class PartitionStateMachine implements StateMachine {
                     case TRIM -> () -> trim((Trim) command, entry.index());
                     case DOUBT -> () -> producers.doubt((Doubt) command);
                     case MARKER -> () -> mark(((MarkerCommand) command).marker(), entry);
+                    case QUEUE -> () -> ((QueueCommands) command).commands().forEach(queues::apply);
                 };
         change.run();
         onCommand.accept(entry.id(), command);

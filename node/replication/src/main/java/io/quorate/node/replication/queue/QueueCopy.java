@@ -20,4 +20,8 @@ public record QueueCopy(
     public QueueCopy withRoom(int rows) {
         return new QueueCopy(queue, epoch, startOffset, startGeneration, rows, grant, rules);
     }
+
+    public QueueCopy withStart(long offset) {
+        return new QueueCopy(queue, epoch, offset, startGeneration, room, grant, rules);
+    }
 }

@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.delivery;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.queue.DeadRecords;
+import io.quorate.node.replication.queue.Delivery;
+import io.quorate.node.replication.queue.LockRequest;
+import io.quorate.node.replication.queue.QueueFigures;
+import io.quorate.node.replication.queue.QueueRules;
+import io.quorate.node.replication.queue.QueueTable;
+import io.quorate.node.replication.queue.Row;
+import io.quorate.node.replication.queue.RowSet;
+import io.quorate.node.replication.queue.Settlement;
+import io.quorate.node.seam.EventLoop;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the requests for one queue of a partition, for one term and epoch. Each event leads to {@link #step}, which does all that
+ * has become possible. No answer is given within a step, so an answer may make the next request. Event loop only.
+ */
+public final class Dispatcher {
+    /** Requests for work cannot be cancelled. Beyond this many, the oldest ends early. */
+    private static final int MAX_WATCHERS = 4_096;
+
+    /** While a worker waits, the queue is looked at this often. The cluster's time may jump, and a question for room may be lost. */
+    private static final int WATCH_MILLIS = 1_000;
+
+    /** A request that waits for a read. Its attempt is told whether it may wait on, and returns whether it is done. */
+    private record Pending(long untilMillis, Predicate<Boolean> attempt, Consumer<Refusal> refuse) {}
+
+    private final class Watcher {
+        final Consumer<Result<Boolean>> answer;
+        final EventLoop.Timer timeout;
+
+        Watcher(long timeoutMillis, Consumer<Result<Boolean>> answer) {
+            this.answer = answer;
+            this.timeout = term.after(timeoutMillis, () -> end(new Result.Ok<>(false)));
+        }
+
+        void end(Result<Boolean> result) {
+            timeout.cancel();
+            watchers.remove(this);
+            askedMillis = term.monotonicMillis();
+            later(answer, result);
+        }
+    }
+
+    private final Term term;
+    private final QueueLog log;
+    private final QueueState state;
+    private final Picker picker;
+    private final Room room;
+    private final ArrayDeque<Pending> locks = new ArrayDeque<>(1);
+    private final ArrayDeque<Pending> deadReads = new ArrayDeque<>(1);
+    private final Set<Watcher> watchers = new LinkedHashSet<>();
+
+    private EventLoop.@Nullable Timer timer;
+    private long timerMillis = Long.MAX_VALUE;
+    private long askedMillis;
+    /** The total of deaths when the sender of dead letters was last told; -1 to tell it again. */
+    private long toldDeaths = -1;
+
+    private boolean isSurveying;
+    private boolean isClosed;
+
+    Dispatcher(Term term, QueueLog log, QueueTable.Progress applied) {
+        this.term = term;
+        this.log = log;
+        this.state = new QueueState(applied, term.number(), term);
+        this.picker = new Picker(term, state, this::step);
+        this.room = new Room(term, state);
+        this.askedMillis = term.monotonicMillis();
+    }
+
+    QueueState state() {
+        return state;
+    }
+
+    Room room() {
+        return room;
+    }
+
+    // ---- requests; Partitions says what they mean
+
+    public void lock(LockRequest request, Consumer<Result<Delivery>> answer) {
+        askedMillis = term.monotonicMillis();
+        enqueue(locks, mayWait -> tryLock(request, mayWait, answer), answer);
+    }
+
+    public void settle(List<Settlement> settlements, Consumer<Result<List<Boolean>>> answer) {
+        askedMillis = term.monotonicMillis();
+        List<Boolean> held = new ArrayList<>(settlements.size());
+        for (Settlement settlement : settlements) {
+            int deadBefore = state.rows().dead.size();
+            held.add(state.settle(settlement));
+            if (state.rows().dead.size() > deadBefore && !settlement.reason().isEmpty()) {
+                keepReason(settlement);
+            }
+        }
+        log.commit(committed -> answer.accept(committed.map(applied -> held)));
+        step();
+    }
+
+    private void keepReason(Settlement settlement) {
+        RowSet dead = state.rows().dead;
+        for (Row row = dead.from(settlement.firstOffset());
+                row != null && row.offset() <= settlement.lastOffset();
+                row = dead.after(row)) {
+            term.node().keepReason(deathOf(row), settlement.reason());
+        }
+    }
+
+    private NodeQueues.Death deathOf(Row row) {
+        return new NodeQueues.Death(
+                term.partition().name().groupId(), state.copy().epoch(), row.offset());
+    }
+
+    public void awaitWork(long timeoutMillis, Consumer<Result<Boolean>> answer) {
+        if (watchers.size() == MAX_WATCHERS) {
+            watchers.iterator().next().end(new Result.Ok<>(false));
+        }
+        watchers.add(new Watcher(timeoutMillis, answer));
+        step();
+    }
+
+    public void readDead(int maxRecords, int maxBytes, Consumer<Result<DeadRecords>> answer) {
+        enqueue(deadReads, mayWait -> tryReadDead(new Selection(maxRecords, maxBytes, false), mayWait, answer), answer);
+    }
+
+    public void dropDead(long epoch, List<Long> offsets, Consumer<Result<Boolean>> answer) {
+        if (epoch == state.copy().epoch()) {
+            offsets.forEach(state::dropDead);
+        }
+        log.commit(answer);
+        step();
+    }
+
+    private <T> void enqueue(ArrayDeque<Pending> line, Predicate<Boolean> attempt, Consumer<Result<T>> answer) {
+        long untilMillis = term.monotonicMillis() + SpanReader.PATIENCE_MILLIS;
+        line.add(new Pending(untilMillis, attempt, refusal -> later(answer, new Result.Refused<>(refusal))));
+        step();
+    }
+
+    private boolean tryLock(LockRequest request, boolean mayWait, Consumer<Result<Delivery>> answer) {
+        long epoch = state.copy().epoch();
+        long lock = state.newLock();
+        int lockMillis = Math.min(
+                request.lockMillis() > 0 ? request.lockMillis() : state.rules().lockMillis(),
+                QueueRules.MAX_LOCK_MILLIS);
+        Selection selection = new Selection(
+                Math.min(request.maxRecords(), state.freeLocks()), request.maxBytes(), request.endsWithLeader());
+        picker.pick(selection, row -> state.lock(row, lock, lockMillis, request.endsWithLeader()));
+        if (!state.hasRoom()) {
+            room.need((int) Math.max(0, Math.min(selection.missing(), term.log().stableOffset() - state.cursor())));
+        }
+        if (!selection.isEmpty()) {
+            List<Delivery.Range> ranges = rangesOf(selection.rows());
+            cutAndCommit(
+                    selection, batches -> startLock(new Delivery(epoch, lock, lockMillis, ranges, batches)), answer);
+        } else if (mayWait && picker.isSearching()) {
+            return false;
+        } else {
+            later(
+                    answer,
+                    picker.failure()
+                            .<Result<Delivery>>map(Result.Refused::new)
+                            .orElse(new Result.Ok<>(new Delivery(epoch, 0, lockMillis, List.of(), List.of()))));
+        }
+        return true;
+    }
+
+    /** @param rows as they were before the lock */
+    private static List<Delivery.Range> rangesOf(List<Row> rows) {
+        List<Delivery.Range> ranges = new ArrayList<>();
+        int first = 0;
+        for (int next = 1; next <= rows.size(); next++) {
+            Row last = rows.get(next - 1);
+            if (next == rows.size()
+                    || rows.get(next).offset() != last.offset() + 1
+                    || rows.get(next).deliveries() != last.deliveries()) {
+                ranges.add(new Delivery.Range(rows.get(first).offset(), last.offset(), last.nextDelivery()));
+                first = next;
+            }
+        }
+        return ranges;
+    }
+
+    /** A slow commit must not use up the worker's time. */
+    private Delivery startLock(Delivery delivery) {
+        if (!isClosed) {
+            delivery.settlements(Settlement.Action.RENEW).forEach(state::settle);
+            setTimer();
+        }
+        return delivery;
+    }
+
+    private boolean tryReadDead(Selection selection, boolean mayWait, Consumer<Result<DeadRecords>> answer) {
+        picker.pickDead(selection);
+        if (selection.isEmpty() && mayWait && picker.isSearchingDead()) {
+            return false;
+        }
+        List<DeadRecords.Dead> dead = selection.rows().stream()
+                .map(row -> new DeadRecords.Dead(
+                        row.offset(),
+                        row.deliveries(),
+                        DeadRecords.Cause.valueOf(row.state().name()),
+                        term.node().reasonOf(deathOf(row))))
+                .toList();
+        cutAndCommit(selection, batches -> new DeadRecords(state.copy().epoch(), dead, batches), answer);
+        return true;
+    }
+
+    /** Does both at once, and answers after the later one. */
+    private <T> void cutAndCommit(
+            Selection selection, Function<List<StoredBatch>, T> value, Consumer<Result<T>> answer) {
+        List<Result<List<StoredBatch>>> cut = new ArrayList<>(1);
+        List<Result<Boolean>> commit = new ArrayList<>(1);
+        Runnable join = () -> {
+            if (!cut.isEmpty() && !commit.isEmpty()) {
+                answer.accept(commit.get(0).flatMap(applied -> cut.get(0)).map(value));
+            }
+        };
+        log.commit(result -> {
+            commit.add(result);
+            join.run();
+        });
+        selection.cut(term, result -> {
+            cut.add(result);
+            join.run();
+        });
+    }
+
+    private <T> void later(Consumer<Result<T>> answer, Result<T> result) {
+        term.loop().execute(() -> answer.accept(result));
+    }
+
+    // ---- events
+
+    void onNewRecords() {
+        if (!watchers.isEmpty() || !locks.isEmpty()) {
+            step();
+        }
+    }
+
+    void housekeep() {
+        isSurveying = true;
+        toldDeaths = -1;
+        step();
+    }
+
+    void step() {
+        if (isClosed || !term.isLed()) {
+            return;
+        }
+        Optional<Refusal> refusal = term.whyUnwritable().or(term.partition()::whyUnreadable);
+        if (refusal.isPresent()) {
+            refuseAll(refusal.get());
+            return;
+        }
+        state.passTime();
+        state.trim(term.log().startOffset());
+        picker.beginTurn();
+        serve(deadReads);
+        serve(locks);
+        if (!watchers.isEmpty() && picker.hasWork()) {
+            List.copyOf(watchers).forEach(watcher -> watcher.end(new Result.Ok<>(true)));
+        }
+        if (isSurveying) {
+            picker.survey();
+            isSurveying = picker.isSearching();
+        }
+        room.need(0);
+        if (state.hasChanged()) {
+            log.commit();
+        }
+        tellOfDead();
+        setTimer();
+    }
+
+    private void serve(ArrayDeque<Pending> line) {
+        while (!line.isEmpty()
+                && line.element()
+                        .attempt()
+                        .test(term.monotonicMillis() < line.element().untilMillis())) {
+            line.remove();
+        }
+    }
+
+    private void tellOfDead() {
+        if (state.rows().dead.size() > 0 && toldDeaths != state.totals().died()) {
+            toldDeaths = state.totals().died();
+            term.loop().execute(() -> term.node()
+                    .sender()
+                    .onDeadRecords(term.partition().name(), state.copy().queue()));
+        }
+    }
+
+    /** A timer that is too early stays, so a busy queue sets one for each lock time and not for each lock. */
+    private void setTimer() {
+        long nowMillis = term.monotonicMillis();
+        long nextMillis = nextStepMillis(nowMillis);
+        if (nextMillis < timerMillis) {
+            cancelTimer();
+            timerMillis = nextMillis;
+            timer = term.after(Math.max(0, nextMillis - nowMillis), () -> {
+                timerMillis = Long.MAX_VALUE;
+                step();
+            });
+        }
+    }
+
+    private long nextStepMillis(long nowMillis) {
+        if (picker.needsAnotherTurn()) {
+            return nowMillis;
+        }
+        long next = Math.min(untilMillis(locks), untilMillis(deadReads));
+        Row locked = state.rows().locked.first();
+        if (locked != null && locked.millis() < next) {
+            next = locked.millis() + 1;
+        }
+        if (!watchers.isEmpty()) {
+            Row delayed = state.rows().delayed.first();
+            long waitMillis = delayed == null ? WATCH_MILLIS : Math.max(1, delayed.millis() - term.millis());
+            next = Math.min(next, nowMillis + Math.min(waitMillis, WATCH_MILLIS));
+        }
+        return next;
+    }
+
+    private static long untilMillis(ArrayDeque<Pending> line) {
+        return line.isEmpty() ? Long.MAX_VALUE : line.element().untilMillis();
+    }
+
+    private void cancelTimer() {
+        if (timer != null) {
+            timer.cancel();
+        }
+    }
+
+    /** Call it when the term or the epoch has ended. */
+    void close(Refusal refusal) {
+        isClosed = true;
+        cancelTimer();
+        refuseAll(refusal);
+    }
+
+    private void refuseAll(Refusal refusal) {
+        for (ArrayDeque<Pending> line : List.of(locks, deadReads)) {
+            line.forEach(pending -> pending.refuse().accept(refusal));
+            line.clear();
+        }
+        List.copyOf(watchers).forEach(watcher -> watcher.end(new Result.Refused<>(refusal)));
+    }
+
+    QueueFigures figures() {
+        RowIndex rows = state.rows();
+        int ready = rows.ready.size() + rows.cold.size();
+        Row first = rows.all.first();
+        Row nextDue = rows.delayed.first();
+        return new QueueFigures(
+                state.copy().queue(),
+                state.copy().epoch(),
+                state.firstUnfinished(),
+                state.cursor(),
+                term.log().stableOffset(),
+                term.log().endOffset(),
+                ready,
+                rows.delayed.size(),
+                rows.all.size() - ready - rows.delayed.size() - rows.locked.size() - rows.dead.size(),
+                rows.locked.size(),
+                rows.dead.size(),
+                state.copy().room(),
+                picker.oldestMillis(),
+                nextDue == null ? 0 : nextDue.millis(),
+                first == null ? 0 : first.deliveries(),
+                watchers.isEmpty() ? term.monotonicMillis() - askedMillis : 0,
+                state.totals());
+    }
+}

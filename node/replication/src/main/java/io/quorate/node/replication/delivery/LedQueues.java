@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.delivery;
+
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.queue.QueueCommand;
+import io.quorate.node.replication.queue.QueueCopy;
+import io.quorate.node.replication.queue.QueueFigures;
+import io.quorate.node.replication.queue.QueueRegistry;
+import io.quorate.node.replication.queue.QueueTable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The queues of a partition while this replica leads one term. It keeps them as the registry defines them. Event loop only. */
+final class LedQueues {
+    private final Term term;
+    private final QueueTable table;
+    private final QueueLog log;
+    private final Map<String, Dispatcher> queues = new TreeMap<>();
+
+    /** The newest version of the registry that this leader or the log has seen. */
+    private QueueRegistry.Version version;
+    /** Whether this leader has compared that version with its queues. */
+    private boolean isCompared;
+
+    /** Drained before the log has asked, because their epoch has ended. */
+    private List<QueueCommand> drained = new ArrayList<>();
+
+    private boolean isSyncDue;
+    /** A term's first command is a sync, because a replica may have lost an earlier one. */
+    private boolean hasSynced;
+
+    /** Null until a start from before a break needs them. */
+    private @Nullable List<Breaks.Place> breaks;
+
+    private boolean isFindingBreaks;
+    private long stableOffset;
+    private long nextTrimMillis;
+
+    LedQueues(Term term) {
+        this.term = term;
+        this.table = term.partition().queues();
+        this.log = new QueueLog(term, this::drain);
+        this.version = table.version();
+        table.queues().forEach(applied -> queues.put(applied.copy().queue(), new Dispatcher(term, log, applied)));
+        table.shareRows((name, row) -> {
+            Dispatcher queue = queues.get(name);
+            return queue == null ? row : queue.state().equalRow(row);
+        });
+    }
+
+    Result<Dispatcher> find(String name) {
+        sync();
+        Dispatcher queue = queues.get(name);
+        return term.whyUnwritable()
+                .<Result<Dispatcher>>map(Result.Refused::new)
+                .orElseGet(() -> queue == null ? new Result.Refused<>(term.unknown(name)) : new Result.Ok<>(queue));
+    }
+
+    List<QueueFigures> figures() {
+        return queues.values().stream().map(Dispatcher::figures).toList();
+    }
+
+    void commitFigures(Consumer<Result<List<QueueFigures>>> answer) {
+        sync();
+        queues.values().forEach(Dispatcher::step);
+        List<QueueFigures> figures = figures();
+        term.whyUnwritable()
+                .ifPresentOrElse(
+                        refusal -> answer.accept(new Result.Refused<>(refusal)),
+                        () -> log.commit(committed -> answer.accept(committed.map(applied -> figures))));
+    }
+
+    // ---- the registry
+
+    /** An older view would bring back an earlier epoch, and with it records that are finished. */
+    private void sync() {
+        QueueRegistry registry = term.node().registry();
+        QueueRegistry.Version seen = registry.version();
+        if (version.isAfter(seen)
+                || (isCompared && version.equals(seen))
+                || term.whyUnwritable().isPresent()) {
+            return;
+        }
+        List<QueueCopy> defined = registry.queuesOf(term.partition().name());
+        if (breaks == null
+                && defined.stream().anyMatch(copy -> isNew(copy) && startsBeforeBreak(copy, term.number()))) {
+            findBreaks();
+            return;
+        }
+        if (defined.stream().filter(copy -> !isNew(copy)).count() < queues.size()) {
+            drained = drain();
+        }
+        version = seen;
+        isCompared = true;
+        List<QueueCopy> before = copies();
+        Map<String, Dispatcher> next = new TreeMap<>();
+        defined.forEach(copy -> next.put(copy.queue(), define(copy)));
+        queues.forEach((name, queue) -> {
+            if (!queue.equals(next.get(name))) {
+                queue.close(term.unknown(name));
+            }
+        });
+        queues.clear();
+        queues.putAll(next);
+        if (!copies().equals(before)) {
+            logSync();
+            queues.values().forEach(Dispatcher::housekeep);
+        }
+    }
+
+    private boolean isNew(QueueCopy copy) {
+        Dispatcher present = queues.get(copy.queue());
+        return present == null || present.state().copy().epoch() != copy.epoch();
+    }
+
+    private Dispatcher define(QueueCopy copy) {
+        Dispatcher queue = isNew(copy)
+                ? new Dispatcher(term, log, new QueueTable.Progress(copy.withStart(startOf(copy))))
+                : Objects.requireNonNull(queues.get(copy.queue()));
+        QueueState state = queue.state();
+        state.configure(
+                copy.withStart(state.copy().startOffset()).withRoom(queue.room().onGranted(copy)));
+        return queue;
+    }
+
+    /** After a break, the offsets up to the start may belong to new records. */
+    private long startOf(QueueCopy copy) {
+        long start = Math.min(copy.startOffset(), term.log().endOffset());
+        for (Breaks.Place place : Objects.requireNonNullElse(breaks, List.<Breaks.Place>of())) {
+            start = startsBeforeBreak(copy, place.generation()) ? Math.min(start, place.offset()) : start;
+        }
+        return start;
+    }
+
+    private static boolean startsBeforeBreak(QueueCopy copy, long generation) {
+        return copy.startGeneration() > 0 && Breaks.lieBetween(copy.startGeneration(), generation);
+    }
+
+    private void findBreaks() {
+        if (!isFindingBreaks) {
+            isFindingBreaks = true;
+            term.partition().findBreaks(result -> {
+                isFindingBreaks = false;
+                if (result instanceof Result.Ok<Breaks.Found> found && term.isLed()) {
+                    breaks = found.value().places();
+                    sync();
+                }
+            });
+        }
+    }
+
+    // ---- the log
+
+    private List<QueueCopy> copies() {
+        return queues.values().stream().map(queue -> queue.state().copy()).toList();
+    }
+
+    private void logSync() {
+        isSyncDue = true;
+        log.commit();
+    }
+
+    private List<QueueCommand> drain() {
+        List<QueueCommand> commands = drained;
+        int first = commands.size();
+        drained = new ArrayList<>();
+        queues.values().forEach(queue -> queue.state().drain(term.tuning().partRows(), commands::add));
+        if (isSyncDue || (!hasSynced && !commands.isEmpty())) {
+            commands.add(first, new QueueCommand.Sync(version, copies()));
+            isSyncDue = false;
+            hasSynced = true;
+        }
+        return commands;
+    }
+
+    // ---- events
+
+    void onApplied() {
+        if (stableOffset != term.log().stableOffset()) {
+            stableOffset = term.log().stableOffset();
+            queues.values().forEach(Dispatcher::onNewRecords);
+        }
+        log.propose();
+    }
+
+    void housekeep() {
+        sync();
+        for (Dispatcher queue : queues.values()) {
+            if (term.whyUnwritable().isEmpty() && queue.room().shrink()) {
+                logSync();
+            }
+            queue.housekeep();
+        }
+    }
+
+    /** Trims the records that all these queues have finished. A trim to the end seals a segment, so trims keep a distance. */
+    void trimFinished(List<String> names) {
+        long offset = names.stream().mapToLong(this::finishedOffset).min().orElse(0);
+        if (offset > term.log().startOffset() && term.monotonicMillis() >= nextTrimMillis) {
+            nextTrimMillis = term.monotonicMillis() + term.tuning().patienceMillis();
+            term.partition().trim(offset, trimmed -> {});
+        }
+    }
+
+    /** Only committed progress counts, because a trim can overtake this leader's changes. A missing queue keeps everything. */
+    private long finishedOffset(String name) {
+        return term.node().registry().queuesOf(term.partition().name()).stream()
+                .filter(copy -> copy.queue().equals(name))
+                .findAny()
+                .flatMap(copy -> table.find(name, copy.epoch()))
+                .map(QueueTable.Progress::firstUnfinished)
+                .orElse(0L);
+    }
+
+    void close(Refusal refusal) {
+        table.shareRows(null);
+        queues.values().forEach(queue -> queue.close(refusal));
+        log.abandon(refusal);
+    }
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.delivery;
+
+import io.quorate.node.replication.queue.DeadRecords;
+import io.quorate.node.replication.queue.QueueRegistry;
+import io.quorate.node.seam.Clock;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** The things that all queues on a node share: their ways to the registry and to the dead letters, and their memory. Event loop only. */
+public final class NodeQueues {
+    private static final int MAX_REASONS = 2_048;
+    private static final int MAX_REASON_CHARS = 1_024;
+
+    record Death(long groupId, long epoch, long offset) {}
+
+    private final SpanCache cache;
+    /** The oldest first. A row has no room for a text, and a letter usually follows within milliseconds. */
+    private final Map<Death, String> reasons = new LinkedHashMap<>();
+
+    private QueueRegistry registry = QueueRegistry.NONE;
+    private DeadRecords.Listener sender = (partition, queue) -> {};
+
+    public NodeQueues(Clock clock) {
+        this.cache = new SpanCache(clock);
+    }
+
+    public void setRegistry(QueueRegistry registry) {
+        this.registry = registry;
+    }
+
+    public void setSender(DeadRecords.Listener sender) {
+        this.sender = sender;
+    }
+
+    QueueRegistry registry() {
+        return registry;
+    }
+
+    DeadRecords.Listener sender() {
+        return sender;
+    }
+
+    SpanCache cache() {
+        return cache;
+    }
+
+    void keepReason(Death death, String reason) {
+        reasons.put(death, reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS)));
+        if (reasons.size() > MAX_REASONS) {
+            reasons.remove(reasons.keySet().iterator().next());
+        }
+    }
+
+    String reasonOf(Death death) {
+        return reasons.getOrDefault(death, "");
+    }
+}

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.delivery;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.node.replication.queue.QueueFigures;
+import io.quorate.node.replication.queue.Row;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the next records of one queue: its due rows, the longest waiting first, and the new records at its cursor. It gives only
+ * records that are in memory, and starts to read the others. Event loop only.
+ */
+final class Picker {
+    /** The work of one turn of the loop, in rows. A long run of scheduled or aborted records takes many turns. */
+    private static final int TURN_STEPS = 16_384;
+
+    private static final int READ_STEPS = 512;
+    private static final int MIN_READ_BYTES = 64 << 10;
+
+    private record Found(Row row, Span span) {}
+
+    private final Term term;
+    private final QueueState state;
+    private final RowIndex rows;
+
+    // Each kind of record has its own reader, so that one which waits for the bucket holds up no other.
+    private final SpanReader newReader;
+    private final SpanReader readyReader;
+    private final SpanReader coldReader;
+    private final SpanReader deadReader;
+
+    private int stepsLeft;
+    private long nowMillis;
+    /** Follows the size of the deliveries, so that many slow queues do not push each other out of the cache. */
+    private int readBytes = MIN_READ_BYTES;
+    /** Set when due rows have taken a whole delivery. */
+    private boolean newGoFirst;
+    /** The row that the record at the cursor would get; out of date if it has another offset. */
+    private @Nullable Row head;
+
+    /** @param onProgress runs when a read has ended */
+    Picker(Term term, QueueState state, Runnable onProgress) {
+        this.term = term;
+        this.state = state;
+        this.rows = state.rows();
+        this.newReader = new SpanReader(term, onProgress);
+        this.readyReader = new SpanReader(term, onProgress);
+        this.coldReader = new SpanReader(term, onProgress);
+        this.deadReader = new SpanReader(term, onProgress);
+    }
+
+    void beginTurn() {
+        stepsLeft = TURN_STEPS;
+        nowMillis = term.millis();
+    }
+
+    boolean needsAnotherTurn() {
+        return stepsLeft <= 0;
+    }
+
+    /** Whether a search that has found nothing may soon find more. */
+    boolean isSearching() {
+        return needsAnotherTurn()
+                || newReader.isWorthWaiting()
+                || readyReader.isWorthWaiting()
+                || coldReader.isWorthWaiting();
+    }
+
+    boolean isSearchingDead() {
+        return needsAnotherTurn() || deadReader.isWorthWaiting();
+    }
+
+    /** Says why the cursor cannot go on. */
+    Optional<Refusal> failure() {
+        return newReader.failure();
+    }
+
+    /** @param lock must lock each chosen row at once, so that the next one sees its key and its room as taken */
+    void pick(Selection selection, Consumer<Row> lock) {
+        int asked = selection.missing();
+        boolean hasNew = newGoFirst && fill(selection, this::nextNew, lock);
+        fill(selection, this::nextDue, lock);
+        if (!newGoFirst) {
+            hasNew = fill(selection, this::nextNew, lock);
+        }
+        if (!selection.isEmpty()) {
+            newGoFirst = !hasNew;
+            readAhead(asked, selection.bytes());
+        }
+    }
+
+    /** Returns whether it has added a record. */
+    private boolean fill(Selection selection, Supplier<@Nullable Found> source, Consumer<Row> lock) {
+        boolean hasAdded = false;
+        while (selection.missing() > 0) {
+            Found next = source.get();
+            if (next == null || !selection.offer(next.row(), next.span(), state.goesAlone(next.row()))) {
+                break;
+            }
+            lock.accept(next.row());
+            hasAdded = true;
+        }
+        return hasAdded;
+    }
+
+    /** Reads for the next delivery while this one is committed and worked on. Its lock can then share a settlement's commit. */
+    private void readAhead(int records, long deliveredBytes) {
+        readBytes = (int) Math.max(MIN_READ_BYTES, Math.min(4 * deliveredBytes, 2L * PartitionLog.CHUNK_BYTES));
+        long end = Math.min(state.cursor() + 2L * records, term.log().stableOffset());
+        long bytes = 0;
+        for (long offset = state.cursor(); offset < end && bytes < 2L * readBytes; ) {
+            Span span = spanAt(offset, newReader);
+            if (span == null) {
+                break;
+            }
+            bytes += offset == state.cursor() ? 0 : span.memoryBytes() + span.storedBytes();
+            offset = span.nextOffset;
+        }
+    }
+
+    boolean hasWork() {
+        return state.freeLocks() > 0 && (nextDue() != null || nextNew() != null);
+    }
+
+    /** Moves the cursor to the next record that waits for a worker. So the figures are right while no worker asks. */
+    void survey() {
+        if (head == null || head.offset() != state.cursor() || (state.hasRoom() && !isDeliverable(head))) {
+            nextNew();
+        }
+    }
+
+    /** See {@link QueueFigures#oldestMillis}. The last known head stands in until the next survey. */
+    long oldestMillis() {
+        boolean hasHead = head != null
+                && head.state() == Row.State.READY
+                && state.cursor() < term.log().stableOffset();
+        return Stream.of(hasHead ? head : null, rows.ready.first(), rows.cold.first())
+                .filter(Objects::nonNull)
+                .mapToLong(Row::millis)
+                .min()
+                .orElse(0);
+    }
+
+    /** Gives rows to the records that must wait, until it finds one that need not. */
+    private @Nullable Found nextNew() {
+        while (state.cursor() < term.log().stableOffset()) {
+            Span span = spanAt(state.cursor(), newReader);
+            if (span == null) {
+                return null;
+            }
+            state.skipTo(span.recordFrom(state.cursor()));
+            if (state.cursor() < span.nextOffset) {
+                Row row = span.rowAt(state.cursor(), state.rules().isOrdered(), nowMillis);
+                head = row;
+                if (!state.hasRoom()) {
+                    return null;
+                }
+                if (isDeliverable(row)) {
+                    return new Found(row, span);
+                }
+                state.take(row);
+            }
+        }
+        head = null;
+        return null;
+    }
+
+    private boolean isDeliverable(Row row) {
+        return row.state() == Row.State.READY && !rows.isBlocked(row);
+    }
+
+    private @Nullable Found nextDue() {
+        while (!needsAnotherTurn()) {
+            Row ready = rows.ready.first();
+            if (ready != null && term.log().isCold(ready.offset())) {
+                stepsLeft--;
+                rows.markCold(ready);
+                continue;
+            }
+            Found next = earlier(find(rows.cold.first(), coldReader), find(ready, readyReader));
+            if (next == null || next.span().hasDecodable(next.row().offset())) {
+                return next;
+            }
+            state.dropGone(next.row());
+            rows.promote(nowMillis);
+        }
+        return null;
+    }
+
+    private static @Nullable Found earlier(@Nullable Found one, @Nullable Found other) {
+        return one == null || (other != null && other.row().millis() < one.row().millis()) ? other : one;
+    }
+
+    void pickDead(Selection selection) {
+        for (Row row = rows.dead.first(); row != null && selection.missing() > 0; row = rows.dead.after(row)) {
+            if (row.state() == Row.State.UNDECODABLE) {
+                selection.addUndecodable(row);
+                continue;
+            }
+            Span span = spanAt(row.offset(), deadReader);
+            if (span != null && !span.hasDecodable(row.offset())) {
+                state.dropGone(row);
+            } else if (span == null || !selection.offer(row, span, false)) {
+                return;
+            }
+        }
+    }
+
+    private @Nullable Found find(@Nullable Row row, SpanReader reader) {
+        Span span = row == null ? null : spanAt(row.offset(), reader);
+        return row == null || span == null ? null : new Found(row, span);
+    }
+
+    private @Nullable Span spanAt(long offset, SpanReader reader) {
+        if (stepsLeft-- <= 0) {
+            return null;
+        }
+        Span span = term.spans().at(offset);
+        if (span == null) {
+            span = reader.read(offset, readBytes);
+            stepsLeft -= span == null ? 0 : READ_STEPS;
+        }
+        return span;
+    }
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.delivery;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.queue.QueueCommand;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Commits the changes of a partition's queues, for one term. Those of one turn of the loop become one entry. While the log is slow,
+ * those of many turns do. The leader has built on each change, so an entry that Raft does not admit waits, and none overtakes it.
+ * Event loop only.
+ */
+final class QueueLog {
+    private static final int ENTRIES_UNDER_WAY = 4;
+    private static final int RETRY_MILLIS = 10;
+
+    private record Entry(List<QueueCommand> commands, List<Consumer<Result<Boolean>>> answers) {}
+
+    private final Term term;
+    private final Supplier<List<QueueCommand>> changes;
+    private final ArrayDeque<Entry> unproposed = new ArrayDeque<>(1);
+    private final ArrayDeque<Entry> proposed = new ArrayDeque<>(1);
+    private List<Consumer<Result<Boolean>>> waiting = new ArrayList<>();
+    private boolean isDue;
+    private boolean isScheduled;
+    private boolean isRetrying;
+
+    /** @param changes gives those since its last call */
+    QueueLog(Term term, Supplier<List<QueueCommand>> changes) {
+        this.term = term;
+        this.changes = changes;
+    }
+
+    /** Answers when all changes so far are applied, and a majority has confirmed after this call that this node leads. */
+    void commit(Consumer<Result<Boolean>> answer) {
+        waiting.add(answer);
+        commit();
+    }
+
+    void commit() {
+        isDue = true;
+        if (!isScheduled) {
+            isScheduled = true;
+            term.loop().execute(() -> {
+                isScheduled = false;
+                propose();
+            });
+        }
+    }
+
+    /** Also call it after an apply, which makes room in the log. Busy producers would take that before a timer. */
+    void propose() {
+        if (term.isLed() && offerEntries() && isDue && !isScheduled && proposed.size() < ENTRIES_UNDER_WAY) {
+            isDue = false;
+            collect();
+            offerEntries();
+        }
+    }
+
+    private void collect() {
+        List<Consumer<Result<Boolean>>> answers = waiting;
+        waiting = new ArrayList<>();
+        int rows = 0;
+        for (QueueCommand command : changes.get()) {
+            if (unproposed.isEmpty()
+                    || rows + command.rows().size() > term.tuning().partRows()) {
+                unproposed.add(new Entry(new ArrayList<>(), new ArrayList<>()));
+                rows = 0;
+            }
+            unproposed.getLast().commands().add(command);
+            rows += command.rows().size();
+        }
+        if (!unproposed.isEmpty()) {
+            unproposed.getLast().answers().addAll(answers);
+        } else if (!proposed.isEmpty()) {
+            // A repeated acceptance changes nothing, but the first one may still be under way.
+            proposed.getLast()
+                    .answers()
+                    .add(result -> result.ifOkOrElse(applied -> confirm(answers), refusal -> tell(answers, result)));
+        } else {
+            confirm(answers);
+        }
+    }
+
+    /** Returns whether all are proposed. */
+    private boolean offerEntries() {
+        while (!unproposed.isEmpty()) {
+            if (!term.partition()
+                    .offerQueueCommands(
+                            unproposed.element().commands(),
+                            result -> tell(proposed.remove().answers(), result))) {
+                retryLater();
+                return false;
+            }
+            proposed.add(unproposed.remove());
+        }
+        return true;
+    }
+
+    private void retryLater() {
+        if (!isRetrying) {
+            isRetrying = true;
+            term.after(RETRY_MILLIS, () -> {
+                isRetrying = false;
+                propose();
+            });
+        }
+    }
+
+    private void confirm(List<Consumer<Result<Boolean>>> answers) {
+        if (!term.isLed()) {
+            tell(answers, unconfirmed());
+        } else if (!answers.isEmpty()) {
+            term.partition()
+                    .replica()
+                    .awaitLinearizable(
+                            isSafe -> tell(answers, isSafe && term.isLed() ? new Result.Ok<>(true) : unconfirmed()));
+        }
+    }
+
+    private Result<Boolean> unconfirmed() {
+        String message = "the leader of " + term.partition().name().label() + " is changing; ask again";
+        return new Result.Refused<>(
+                Refusal.of(Refusal.Reason.NO_LEADER, message).retryAfter(RETRY_MILLIS));
+    }
+
+    private static void tell(List<Consumer<Result<Boolean>>> answers, Result<Boolean> result) {
+        answers.forEach(answer -> answer.accept(result));
+    }
+
+    /** Refuses the requests whose entries are not proposed, because the term has ended. The partition refuses the others. */
+    void abandon(Refusal refusal) {
+        // The earlier parts of their changes may be in the log.
+        String message = "the leadership of " + term.partition().name().label()
+                + " ended before the outcome was known; ask again";
+        Refusal unknown = Refusal.of(Refusal.Reason.LEADERSHIP_LOST, message).retryAfter(RETRY_MILLIS);
+        while (!unproposed.isEmpty()) {
+            tell(unproposed.remove().answers(), new Result.Refused<>(unknown));
+        }
+        tell(waiting, new Result.Refused<>(refusal));
+        waiting.clear();
+    }
+}

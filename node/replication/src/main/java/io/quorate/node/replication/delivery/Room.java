@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.delivery;
+
+import io.quorate.node.replication.queue.QueueCopy;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a queue's room near twice its need. A follower cannot refuse a row, so the registry limits the rows of all queues together.
+ * The room in the partition's log is never more than that in the registry:
+ *
+ * <ol>
+ *   <li>More room is granted by the registry, and then copied into the log.
+ *   <li>Idle room is given up in the log, and returned to the registry after the commit.
+ * </ol>
+ */
+final class Room {
+    private static final int REPEAT_MILLIS = 500;
+
+    private final Term term;
+    private final QueueState state;
+    /** Null while this node's view of the registry is older than the log's. */
+    private @Nullable QueueCopy granted;
+
+    private long nextQuestionMillis;
+    /** The highest need since {@link #sinceMillis}. */
+    private int peak;
+
+    private long sinceMillis;
+
+    Room(Term term, QueueState state) {
+        this.term = term;
+        this.state = state;
+        this.sinceMillis = term.monotonicMillis();
+    }
+
+    /** Takes the registry's copy, and returns the room for the log. Room that was given up comes back only with another grant. */
+    int onGranted(QueueCopy copy) {
+        granted = copy;
+        if (copy.grant() == state.copy().grant()) {
+            return Math.min(copy.room(), state.copy().room());
+        }
+        nextQuestionMillis = 0;
+        return copy.room();
+    }
+
+    /** Notes that the queue could use this many further rows now, and asks the registry if that is due. */
+    void need(int more) {
+        int need = state.rows().all.size() + more;
+        int room = state.copy().room();
+        peak = Math.max(peak, need);
+        if (granted == null) {
+            return;
+        }
+        if (granted.room() > room) {
+            if (isCommitted()) {
+                ask(granted, room);
+            }
+        } else if (need > room * 3 / 4 && room < QueueCopy.MAX_ROOM) {
+            ask(granted, Math.min(2 * need, QueueCopy.MAX_ROOM));
+        }
+    }
+
+    private boolean isCommitted() {
+        QueueCopy copy = state.copy();
+        return term.partition()
+                .queues()
+                .find(copy.queue(), copy.epoch())
+                .filter(applied -> applied.copy().equals(copy))
+                .isPresent();
+    }
+
+    private void ask(QueueCopy known, int rows) {
+        if (term.monotonicMillis() >= nextQuestionMillis) {
+            nextQuestionMillis = term.monotonicMillis() + REPEAT_MILLIS;
+            term.loop()
+                    .execute(() ->
+                            term.node().registry().askForRoom(term.partition().name(), known, rows));
+        }
+    }
+
+    /** Gives up room that has long been idle, and returns whether it did. */
+    boolean shrink() {
+        // A sync goes before the other changes, so the rows must have left the log's table already.
+        if (term.monotonicMillis() - sinceMillis < term.tuning().patienceMillis() || state.hasChanged()) {
+            return false;
+        }
+        int need = Math.max(peak, state.rows().all.size());
+        int enough = Math.max(2 * need, term.tuning().minRoom());
+        peak = 0;
+        sinceMillis = term.monotonicMillis();
+        if (4 * need > state.copy().room() || enough >= state.copy().room()) {
+            return false;
+        }
+        state.configure(state.copy().withRoom(enough));
+        return true;
+    }
+}

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.delivery;
+
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.partition.Chunk;
+import io.quorate.node.replication.queue.Row;
+import io.quorate.wire.BatchFilter;
+import io.quorate.wire.BatchHeader;
+import io.quorate.wire.Compression;
+import io.quorate.wire.InvalidBatchException;
+import io.quorate.wire.RecordBatch;
+import io.quorate.wire.RecordCursor;
+import io.quorate.wire.RecordHeader;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stretch of offsets with at most one batch, which is opened. It knows all that a queue needs to choose among the records. Its
+ * other offsets are holes. Immutable.
+ */
+final class Span {
+    /** Schedules a record. Its value is a decimal number of milliseconds since 1970. */
+    private static final String NOT_BEFORE = "quorate.not-before";
+
+    /** No further batch of a chunk is opened beyond this. A chunk may decompress to thousands of times its size. */
+    private static final int MAX_OPENED_BYTES = 2 << 20;
+    /** The objects of a span, and its places in the cache. */
+    private static final int OVERHEAD_BYTES = 512;
+
+    private static final int INDEX_BYTES = 2 * Integer.BYTES + 2 * Long.BYTES;
+
+    /** The arrays have an element for each record. */
+    @SuppressWarnings("ArrayRecordComponent") // Nobody compares or changes them.
+    private record Opened(RecordBatch records, int[] offsetDeltas, int[] sizes, long[] keys, long[] notBeforeMillis) {}
+
+    final long fromOffset;
+    final long nextOffset;
+    private final @Nullable StoredBatch batch;
+    /** Null if the batch is undecodable. All its offsets then count as records. */
+    private final @Nullable Opened opened;
+
+    private Span(long fromOffset, long nextOffset, @Nullable StoredBatch batch) {
+        this.fromOffset = fromOffset;
+        this.nextOffset = nextOffset;
+        this.batch = batch;
+        this.opened = batch == null ? null : open(batch);
+    }
+
+    /** Opens the first batches of a chunk that was read from this offset. The spans leave no gap. Any thread. */
+    static List<Span> of(long offset, Chunk chunk) {
+        List<Span> spans = new ArrayList<>();
+        long next = offset;
+        long bytes = 0;
+        for (StoredBatch batch : chunk.batches()) {
+            Span span = new Span(Math.min(next, batch.baseOffset()), batch.nextOffset(), batch);
+            spans.add(span);
+            next = span.nextOffset;
+            bytes += span.memoryBytes();
+            // Finding a batch undecodable may have taken as long as the largest one.
+            if (bytes > MAX_OPENED_BYTES || span.opened == null) {
+                return spans;
+            }
+        }
+        if (next < chunk.next().offset()) {
+            spans.add(new Span(next, chunk.next().offset(), null));
+        }
+        return spans;
+    }
+
+    private static @Nullable Opened open(StoredBatch batch) {
+        try {
+            RecordBatch records = batch.open();
+            int count = records.header().recordCount();
+            if (count > records.uncompressedBytes() / RecordBatch.MIN_RECORD_BYTES) {
+                return null;
+            }
+            Opened opened = new Opened(records, new int[count], new int[count], new long[count], new long[count]);
+            for (RecordCursor record = records.cursor(); record.next(); ) {
+                opened.offsetDeltas[record.index()] = (int) (record.offset() - batch.baseOffset());
+                opened.sizes[record.index()] = record.contentBytes();
+                opened.keys[record.index()] = record.hasKey() ? hash(record.key()) : 0;
+                opened.notBeforeMillis[record.index()] = notBeforeMillis(record);
+            }
+            return opened;
+        } catch (InvalidBatchException malformed) {
+            return null;
+        }
+    }
+
+    /** FNV-1a, but never 0. Rows store it. Keys with the same hash only wait for each other. */
+    private static long hash(byte[] key) {
+        long hash = 0xcbf29ce484222325L;
+        for (byte each : key) {
+            hash = (hash ^ (each & 0xff)) * 0x100000001b3L;
+        }
+        return hash == 0 ? 1 : hash;
+    }
+
+    /** By the last such header; 0 if there is none, or if it is malformed. */
+    private static long notBeforeMillis(RecordCursor record) {
+        long millis = 0;
+        for (RecordHeader header : record.headers()) {
+            millis = header.name().equals(NOT_BEFORE) ? parse(header.value()) : millis;
+        }
+        return millis;
+    }
+
+    private static long parse(byte[] digits) {
+        long value = 0;
+        for (byte digit : digits) {
+            if (digit < '0' || digit > '9' || value > (Long.MAX_VALUE - (digit - '0')) / 10) {
+                return 0;
+            }
+            value = value * 10 + (digit - '0');
+        }
+        return value;
+    }
+
+    static boolean isCompressed(StoredBatch batch) {
+        return BatchHeader.read(batch.payload().array(), batch.payload().arrayOffset())
+                        .compression()
+                != Compression.NONE;
+    }
+
+    int storedBytes() {
+        return batch == null ? 0 : batch.sizeBytes();
+    }
+
+    /** The memory beyond that of the chunk. */
+    long memoryBytes() {
+        return opened == null
+                ? OVERHEAD_BYTES
+                : OVERHEAD_BYTES
+                        + (long) INDEX_BYTES * opened.sizes.length
+                        + (isCompressed(batch()) ? opened.records.uncompressedBytes() : 0);
+    }
+
+    /** The offset of the first record at or after this one; the span's end if it has no batch. */
+    long recordFrom(long offset) {
+        if (batch == null) {
+            return nextOffset;
+        }
+        long from = Math.max(offset, batch.baseOffset());
+        return opened == null ? from : batch.baseOffset() + opened.offsetDeltas[indexOf(from)];
+    }
+
+    boolean hasDecodable(long offset) {
+        return opened != null && recordFrom(offset) == offset;
+    }
+
+    // ---- the rest is only for offsets with a record
+
+    /** The first row of a record. */
+    Row rowAt(long offset, boolean isOrdered, long nowMillis) {
+        if (opened == null) {
+            return Row.of(offset, 0, Row.State.UNDECODABLE, 0);
+        }
+        int index = indexOf(offset);
+        long key = isOrdered ? opened.keys[index] : 0;
+        long notBefore = opened.notBeforeMillis[index];
+        return notBefore > nowMillis
+                ? Row.of(offset, key, Row.State.DELAYED, notBefore)
+                : Row.of(
+                        offset,
+                        key,
+                        Row.State.READY,
+                        Math.max(notBefore, Math.min(batch().appendTimeMillis(), nowMillis)));
+    }
+
+    StoredBatch batch() {
+        return Objects.requireNonNull(batch);
+    }
+
+    int indexOf(long offset) {
+        int[] deltas = Objects.requireNonNull(opened).offsetDeltas;
+        int delta = (int) (offset - batch().baseOffset());
+        int found = delta < deltas.length && deltas[delta] == delta ? delta : Arrays.binarySearch(deltas, delta);
+        return found < 0 ? -found - 1 : found;
+    }
+
+    boolean isVersion2() {
+        return Objects.requireNonNull(opened).records.header().version() == BatchHeader.VERSION_2;
+    }
+
+    int sizeAt(long offset) {
+        return Objects.requireNonNull(opened).sizes[indexOf(offset)];
+    }
+
+    /** The batches with only the records at these indexes, in version 2. Any thread. */
+    List<StoredBatch> keep(BitSet indexes) {
+
+        return BatchFilter.keep(Objects.requireNonNull(opened).records, indexes).stream()
+                .map(batch()::part)
+                .toList();
+    }
+}

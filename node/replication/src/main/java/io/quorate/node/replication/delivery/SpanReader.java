@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.delivery;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.partition.Chunk;
+import io.quorate.node.replication.partition.PartitionLog;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Brings committed batches into the cache, one chunk at a time. Event loop only. */
+final class SpanReader {
+    /** A request waits this long for a read. It is also the pause after one that has failed. */
+    static final int PATIENCE_MILLIS = 1_000;
+
+    /** The loop itself goes through this many uncompressed records, because the way to another thread takes about as long. */
+    static final int QUICK_RECORDS = 2_048;
+
+    private record Read(List<Span> spans, long chunkBytes) {}
+
+    private final Term term;
+    private final Runnable onProgress;
+    private boolean isBusy;
+    private long beganMillis;
+    /** Set during the pause. */
+    private @Nullable Refusal failure;
+
+    /** @param onProgress runs when it is worth asking again */
+    SpanReader(Term term, Runnable onProgress) {
+        this.term = term;
+        this.onProgress = onProgress;
+    }
+
+    /** Whether a read is under way that is not overdue. */
+    boolean isWorthWaiting() {
+        return isBusy && failure == null && term.monotonicMillis() - beganMillis < PATIENCE_MILLIS;
+    }
+
+    Optional<Refusal> failure() {
+        return Optional.ofNullable(failure);
+    }
+
+    /** Returns the span with this offset if that is quick. Otherwise it starts to read, unless it is busy. */
+    @Nullable
+    Span read(long offset, int maxBytes) {
+        PartitionLog log = term.log();
+        if (isBusy || offset < log.startOffset() || offset >= log.stableOffset()) {
+            return null;
+        }
+        term.partition().replica().noteReader();
+        Chunk recent = log.recentCommitted(offset, maxBytes);
+        if (recent != null && isQuick(recent.batches())) {
+            term.spans().add(Span.of(offset, recent), recent.sizeBytes());
+            return term.spans().at(offset);
+        }
+        isBusy = true;
+        beganMillis = term.monotonicMillis();
+        log.scanCommitted(
+                offset,
+                maxBytes,
+                () -> term.loop().run(this::resume),
+                chunk -> new Result.Ok<>(new Read(Span.of(offset, chunk), chunk.sizeBytes())),
+                result -> result.ifOkOrElse(this::onRead, this::onFailed));
+        return null;
+    }
+
+    /** Whether the loop may open or cut these batches. */
+    static boolean isQuick(List<StoredBatch> batches) {
+        long records = 0;
+        long bytes = 0;
+        for (StoredBatch batch : batches) {
+            records += batch.recordCount();
+            bytes += batch.sizeBytes();
+            if (records > QUICK_RECORDS || bytes > 2 * PartitionLog.CHUNK_BYTES || Span.isCompressed(batch)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void onRead(Read read) {
+        term.spans().add(read.spans(), read.chunkBytes());
+        resume();
+    }
+
+    private void onFailed(Refusal refusal) {
+        failure = refusal;
+        term.after(PATIENCE_MILLIS, this::resume);
+        term.loop().execute(onProgress);
+    }
+
+    private void resume() {
+        isBusy = false;
+        failure = null;
+        onProgress.run();
+    }
+}

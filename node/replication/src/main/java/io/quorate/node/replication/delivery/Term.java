@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.delivery;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.disk.DiskSpace;
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.node.replication.partition.PartitionReplica;
+import io.quorate.node.replication.queue.QueueRegistry;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.node.seam.GuardedLoop;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The things that the queues of a partition share while this replica leads one term.
+ *
+ * @param beganNanos the origin of the monotonic time
+ */
+record Term(long number, long beganNanos, PartitionReplica partition, NodeQueues node, SpanCache.Part spans)
+        implements QueueState.Time {
+    @Override
+    public long millis() {
+        return partition.replica().context().time().millis();
+    }
+
+    @Override
+    public long monotonicMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(loop().clock().nanoTime() - beganNanos);
+    }
+
+    boolean isLed() {
+        return !partition.isStopped() && partition.replica().leads(number);
+    }
+
+    GuardedLoop loop() {
+        return partition.replica().context().loop();
+    }
+
+    EventLoop.Timer after(long millis, Runnable task) {
+        return loop().schedule(TimeUnit.MILLISECONDS.toNanos(millis), task);
+    }
+
+    PartitionLog log() {
+        return partition.log();
+    }
+
+    QueueRegistry.Tuning tuning() {
+        return node.registry().tuning();
+    }
+
+    /** Queues go on while appends are refused, so that they drain. They stop when the disk's reserve runs out too. */
+    Optional<Refusal> whyUnwritable() {
+        DiskSpace space = partition.replica().context().disk().space();
+        return space.isExhausted() ? Optional.of(PartitionRefusals.diskFull(space)) : Optional.empty();
+    }
+
+    /** The caller has found the queue in its registry, so one of the two nodes lags. */
+    Refusal unknown(String queue) {
+        return Refusal.of(
+                        Refusal.Reason.NO_LEADER,
+                        "the leader of " + partition.name().label() + " does not serve the queue '" + queue
+                                + "' at the moment, because it is being created, reset or deleted; try again")
+                .retryAfter(20);
+    }
+}
