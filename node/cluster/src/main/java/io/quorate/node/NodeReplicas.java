@@ -258,6 +258,7 @@ final class NodeReplicas {
         return new NodeContext(
                 shared.self(),
                 loop,
+                seams.readExecutor(),
                 storage.time,
                 shared.features(),
                 shared.locator(),

@@ -31,20 +31,20 @@ final class Locks {
     private final class Lock {
         private final Delivery job;
         private final Backoff backoff = cluster.newBackoff();
-        private long durationNanos;
+        private final long durationNanos;
         private long dueNanos;
         /** Empty while the job runs. */
         private Optional<Verdict> verdict = Optional.empty();
         /** The node that has not answered the last message yet. */
         private Optional<NodeConnection> asked = Optional.empty();
 
-        private Lock(Delivery job) {
+        private Lock(Delivery job, int millis) {
             this.job = job;
+            this.durationNanos = MILLISECONDS.toNanos(millis);
         }
 
         /** Two thirds of the lock's time are left for the attempts to renew it. */
-        private void granted(long sinceNanos, int millis) {
-            durationNanos = MILLISECONDS.toNanos(millis);
+        private void granted(long sinceNanos) {
             dueNanos = sinceNanos + durationNanos / 3;
             backoff.reset();
         }
@@ -86,7 +86,7 @@ final class Locks {
                             () -> Settlements.newBuilder().addAllRenew(receipts).build());
         }
 
-        void onAnswer(List<FailedReceipts> failed, int lockMillis) {
+        void onAnswer(List<FailedReceipts> failed) {
             Map<String, Failure> failures = new HashMap<>();
             for (FailedReceipts some : failed) {
                 Failure failure = Failure.of(some.getRefusal());
@@ -97,7 +97,7 @@ final class Locks {
                 if (failure != null) {
                     failed(lock, failure);
                 } else if (verdict.isEmpty()) {
-                    lock.granted(sentNanos, lockMillis);
+                    lock.granted(sentNanos);
                 } else {
                     held.remove(lock.job);
                     events.settled(lock.job);
@@ -136,7 +136,7 @@ final class Locks {
             } else if (verdict.isPresent() || failure.is("LOCK_LOST") || failure.is("UNKNOWN_QUEUE")) {
                 lose(lock.job, failure);
             } else {
-                // The queue may forbid renewals. The job can still end within the time of its lock.
+                // The job can still end within the time of its lock.
                 lock.dueNanos = now + lock.durationNanos / 3;
                 events.trouble(failure);
             }
@@ -156,8 +156,8 @@ final class Locks {
 
     /** @param askedNanos the lock began after this moment */
     void add(Delivery job, long askedNanos, int lockMillis) {
-        Lock lock = new Lock(job);
-        lock.granted(askedNanos, lockMillis);
+        Lock lock = new Lock(job, lockMillis);
+        lock.granted(askedNanos);
         held.put(job, lock);
     }
 

@@ -168,7 +168,7 @@ final class WorkerRun {
                         .setSettle(message.settlements())
                         .build(),
                 0,
-                answer -> post(() -> message.onAnswer(answer.getFailedList(), answer.getLockMs())),
+                answer -> post(() -> message.onAnswer(answer.getFailedList())),
                 refusal -> post(() -> message.onFailure(refusal)));
     }
 
@@ -187,7 +187,7 @@ final class WorkerRun {
                 request.build(),
                 MILLISECONDS.toNanos(request.getWaitMs()),
                 answer -> post(() -> {
-                    carried.ifPresent(message -> message.onAnswer(answer.getFailedList(), 0));
+                    carried.ifPresent(message -> message.onAnswer(answer.getFailedList()));
                     onRecords(answer, askedNanos, work);
                 }),
                 refusal -> post(() -> {

@@ -53,7 +53,11 @@ public record QueueSetting<T>(String name, SettingType<T> type, T orElse, T kafk
             2_000L,
             "The most records of one partition that workers have at once.");
     public static final QueueSetting<Boolean> RENEWAL = row(
-            "share.renew.acknowledge.enable", SettingType.flag(), true, true, "Whether workers may renew their locks.");
+            "share.renew.acknowledge.enable",
+            SettingType.flag(),
+            true,
+            true,
+            "For Kafka's clients: whether they may renew their locks.");
     public static final QueueSetting<Long> BACKOFF_MS = row(
             "queue.backoff.ms",
             SettingType.millisBetween(0, DAY_MILLIS),

@@ -45,7 +45,7 @@ final class AccessMatrix {
 
     /** Outcomes that only a service gives. Some samples are meant to fail there, so that they destroy nothing. */
     private static final Pattern SERVED = Pattern.compile(
-            "OK|NOT?_LEADER|INVALID_ARGUMENT|CORRUPT_BATCH|CHANGE_REFUSED|GROUP_NOT_EMPTY|(TOPIC|UNKNOWN)_\\w+"
+            "OK|NOT?_LEADER|INVALID_ARGUMENT|CORRUPT_BATCH|CHANGE_REFUSED|GROUP_NOT_EMPTY|(TOPIC|QUEUE|UNKNOWN)_\\w+"
                     + "|PRODUCER_FENCED|INVALID_TRANSACTION_STATE");
 
     /** An auditor gets these without the right to alter the cluster. */

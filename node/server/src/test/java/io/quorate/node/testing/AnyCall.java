@@ -16,6 +16,7 @@ import io.grpc.protobuf.StatusProto;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.QueueServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
 import io.quorate.v1.TransactionServiceGrpc;
 import java.util.List;
@@ -30,6 +31,7 @@ public record AnyCall(Status status, Metadata trailers) {
             LogServiceGrpc.getServiceDescriptor(),
             GroupServiceGrpc.getServiceDescriptor(),
             TransactionServiceGrpc.getServiceDescriptor(),
+            QueueServiceGrpc.getServiceDescriptor(),
             TopicServiceGrpc.getServiceDescriptor(),
             ClusterServiceGrpc.getServiceDescriptor());
 

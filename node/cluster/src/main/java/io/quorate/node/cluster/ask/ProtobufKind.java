@@ -6,6 +6,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.raft.log.Payload;
@@ -19,9 +20,16 @@ import java.util.function.Consumer;
  * @param kind a number that no release has used for another kind
  */
 public record ProtobufKind<Q extends MessageLite, R extends MessageLite>(
-        int kind, Parser<Q> requests, Parser<R> responses) {
-    /** An answer is one message in one frame. A peer ends the stream of entries if a frame is much larger than this. */
+        int kind, Parser<Q> requests, Parser<R> responses, int maxAnswerBytes) {
+    /** For an answer that may have the largest batch. A peer ends the stream of entries if a frame is much larger than this. */
+    public static final int MAX_BYTES_WITH_BATCH = TopicSetting.LARGEST_BATCH_BYTES + (512 << 10);
+
+    /** An answer is one message in one frame, and this is the size of a full frame. */
     private static final int MAX_ANSWER_BYTES = 4 << 20;
+
+    public ProtobufKind(int kind, Parser<Q> requests, Parser<R> responses) {
+        this(kind, requests, responses, MAX_ANSWER_BYTES);
+    }
 
     public Question<R> question(Q request) {
         return new Asked<>(this, request);
@@ -38,11 +46,11 @@ public record ProtobufKind<Q extends MessageLite, R extends MessageLite>(
 
     private Result<R> ifItFits(R response) {
         int bytes = response.getSerializedSize();
-        return bytes <= MAX_ANSWER_BYTES
+        return bytes <= maxAnswerBytes
                 ? new Result.Ok<>(response)
                 : new Result.Refused<>(Refusal.of(
                         Refusal.Reason.LIMIT_REACHED,
-                        "the answer has " + bytes + " bytes, the limit between nodes is " + MAX_ANSWER_BYTES
+                        "the answer has " + bytes + " bytes, the limit between nodes is " + maxAnswerBytes
                                 + "; ask the node itself"));
     }
 

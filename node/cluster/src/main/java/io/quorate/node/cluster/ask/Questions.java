@@ -132,7 +132,11 @@ public final class Questions {
 
     /** Like {@link #ask}, and ends as soon as the connection breaks. So a killed node costs no time limit. */
     public <T> void askWhileConnected(NodeId asked, Question<T> question, Consumer<Result<T>> answer) {
-        ask(asked, question, 0, true, answer);
+        askWhileConnected(asked, question, 0, answer);
+    }
+
+    public <T> void askWhileConnected(NodeId asked, Question<T> question, long workMillis, Consumer<Result<T>> answer) {
+        ask(asked, question, workMillis, true, answer);
     }
 
     public void onDisconnected(NodeId peer) {

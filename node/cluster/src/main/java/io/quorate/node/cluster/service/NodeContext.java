@@ -22,11 +22,13 @@ import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
  * The parts of an admitted node that its services use. Event loop only.
  *
+ * @param readers the threads that read and open batches
  * @param time the cluster's time
  * @param features the formats that all nodes understand, and that may therefore be stored and sent
  * @param locator knows the leader of each group
@@ -40,6 +42,7 @@ import java.util.function.Supplier;
 public record NodeContext(
         NodeId self,
         GuardedLoop loop,
+        Executor readers,
         ClusterClock time,
         Features features,
         LeaderLocator locator,

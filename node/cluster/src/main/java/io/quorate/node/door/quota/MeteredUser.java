@@ -90,6 +90,11 @@ final class MeteredUser implements Tenant {
     }
 
     @Override
+    public void onWritten(long loggedBytes) {
+        writes.take(loggedBytes);
+    }
+
+    @Override
     public long writePauseMillis() {
         return Math.max(writes.pauseMillis(), requests.pauseMillis());
     }

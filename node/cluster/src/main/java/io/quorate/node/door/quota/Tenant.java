@@ -21,6 +21,9 @@ public interface Tenant {
 
     default void onAnswered(int bytes) {}
 
+    /** Charges bytes that the node has logged for the caller, and that no quota may refuse. */
+    default void onWritten(long loggedBytes) {}
+
     /** How long the quota makes a stream of batches pause from now on; 0 if it does not. */
     default long writePauseMillis() {
         return 0;

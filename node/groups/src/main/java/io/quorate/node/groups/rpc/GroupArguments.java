@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /** Converts the requests of {@code quorate.v1.GroupService} to the arguments of the node's API. */
-final class GroupArguments {
+public final class GroupArguments {
     private GroupArguments() {}
 
     static GroupMembers.Hello hello(MemberHello hello) throws InvalidRequestException {
@@ -58,15 +58,19 @@ final class GroupArguments {
     }
 
     static GroupOffsets.Reset reset(ResetRequest request) throws InvalidRequestException {
-        List<Target> targets = new ArrayList<>();
-        for (ResetTarget target : partitions("targets", request.getTargetsList())) {
-            targets.add(target(target));
-        }
         return new GroupOffsets.Reset(
                 request.getGroup(),
-                targets,
+                targets(request.getTargetsList()),
                 request.getDryRun(),
                 Requests.number("generation", request.getGeneration()));
+    }
+
+    public static List<Target> targets(List<ResetTarget> given) throws InvalidRequestException {
+        List<Target> targets = new ArrayList<>();
+        for (ResetTarget target : partitions("targets", given)) {
+            targets.add(target(target));
+        }
+        return targets;
     }
 
     private static Target target(ResetTarget target) throws InvalidRequestException {

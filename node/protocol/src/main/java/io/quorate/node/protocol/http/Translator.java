@@ -24,6 +24,7 @@ import io.quorate.node.protocol.http.records.DecodingThreads;
 import io.quorate.node.protocol.http.records.KeyDeletion;
 import io.quorate.node.protocol.http.records.KeyLookup;
 import io.quorate.node.protocol.http.records.KeyedAppend;
+import io.quorate.node.protocol.http.records.QueuePoll;
 import io.quorate.node.protocol.http.records.RecordStream;
 import io.quorate.node.protocol.http.records.TopicAppend;
 import io.quorate.node.protocol.http.records.TopicStream;
@@ -34,6 +35,7 @@ import io.quorate.v1.GetValueRequest;
 import io.quorate.v1.PlainRecords;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadTopicRequest;
+import io.quorate.v1.ReceiveRequest;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.WatchClusterRequest;
 import io.quorate.v1.WhoAmIRequest;
@@ -60,6 +62,9 @@ final class Translator {
     private final Set<StreamedResponse> openReads = new LinkedHashSet<>();
     private final CompletableFuture<Void> readsEnded = new CompletableFuture<>();
     private boolean stopping;
+
+    /** The workers that wait for records. They hold their connections like reads. */
+    private int openPolls;
 
     /** Null until a request asks for decoding. */
     private @Nullable DecodingThreads decodingThreads;
@@ -219,9 +224,25 @@ final class Translator {
             new KeyLookup(backend, exchange, get).start(reply);
         } else if (request instanceof DeleteKeyRequest delete) {
             new KeyDeletion(backend, exchange, delete, reply).start();
+        } else if (request instanceof ReceiveRequest receive) {
+            whyNoRead(exchange).ifPresentOrElse(exchange::refuse, () -> poll(exchange, receive));
         } else {
             calls.ask(route.rpc(), request, reply, exchange::refuse);
         }
+    }
+
+    private void poll(Exchange exchange, ReceiveRequest request) {
+        openPolls++;
+        exchange.onEnd(() -> openPolls--);
+        new QueuePoll(backend, exchange, request).start();
+    }
+
+    private Optional<Problem> whyNoRead(Exchange exchange) {
+        int open = openReads.size() + openPolls;
+        return open < exchange.limits().reads()
+                ? Optional.empty()
+                : Optional.of(Problem.overloaded("this node serves " + open
+                        + " reads over HTTP, which is three quarters of http.max_connections"));
     }
 
     private void stream(Exchange exchange, StreamedResponse stream) {
@@ -237,9 +258,9 @@ final class Translator {
             stream.stop();
             return;
         }
-        if (openReads.size() >= exchange.limits().reads()) {
-            stream.onRefused(Problem.overloaded("this node serves " + openReads.size()
-                    + " reads over HTTP, which is three quarters of http.max_connections"));
+        Optional<Problem> full = whyNoRead(exchange);
+        if (full.isPresent()) {
+            stream.onRefused(full.get());
             return;
         }
         openReads.add(stream);

@@ -19,6 +19,8 @@ import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.door.stream.UnreadBudget;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.QueueServiceGrpc;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -27,12 +29,15 @@ import java.util.function.Function;
  * no memory for a response, only its call ends.
  *
  * <p>The budget ends only calls of methods with {@code idempotency_level = NO_SIDE_EFFECTS}. A client that has changed
- * something must get its result instead of a refusal. MultiAppend is the exception, because its responses can be large:
- * it is broken off without a reason. Event loop only.
+ * something must get its result instead of a refusal. MultiAppend and Receive are the exceptions, because their responses
+ * can be large: they are broken off without a reason. Event loop only.
  */
 public final class UnreadAnswers implements ServerInterceptor {
 
     private static final Context.Key<UnreadBudget.Account> ACCOUNT = Context.key("unread");
+    private static final List<String> WITH_LARGE_RESULTS = List.of(
+            LogServiceGrpc.getMultiAppendMethod().getFullMethodName(),
+            QueueServiceGrpc.getReceiveMethod().getFullMethodName());
 
     private final UnreadBudget budget;
     private final Function<Attributes, Optional<ClientStream>> streams;
@@ -78,9 +83,8 @@ public final class UnreadAnswers implements ServerInterceptor {
             super(call);
             this.stream = stream;
             this.mayEnd = changesNothing(call.getMethodDescriptor());
-            boolean mayBreakOff = call.getMethodDescriptor()
-                    .getFullMethodName()
-                    .equals(LogServiceGrpc.getMultiAppendMethod().getFullMethodName());
+            boolean mayBreakOff =
+                    WITH_LARGE_RESULTS.contains(call.getMethodDescriptor().getFullMethodName());
             this.account = budget.open(mayEnd || mayBreakOff ? Optional.of(this) : Optional.empty());
         }
 

@@ -13,8 +13,11 @@ import static io.quorate.node.door.access.Action.withTopics;
 import static io.quorate.node.door.access.Right.group;
 import static io.quorate.node.door.access.Right.topic;
 
+import io.quorate.node.api.Refusal;
 import io.quorate.node.door.access.Action;
+import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.quota.Charge;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The actions on queues, with the rights that they need in every protocol. For the rules, a queue is a group. */
@@ -59,6 +62,18 @@ public final class QueueActions {
         return dryRun
                 ? withTopics("ResetQueue", group(DESCRIBE, queue), DESCRIBE, named)
                 : on("queue", queue, withTopics("ResetQueue", group(DELETE, queue), READ, named));
+    }
+
+    /** Checks a part of a request whose topic the caller has not named. The refusal names it only if the caller may describe it. */
+    public static Optional<Refusal> whyNot(Grant grant, Action part, String source) {
+        return grant.whyNot(part)
+                .map(refusal -> !source.equals(refusal.metadata().get("name")) || grant.allows(topic(DESCRIBE, source))
+                        ? refusal
+                        : Refusal.of(
+                                refusal.reason(),
+                                "user \"" + grant.caller().user().orElse("")
+                                        + "\" may not read one of the queue's topics;"
+                                        + " an administrator can allow it with 'quorate acl add'"));
     }
 
     public static Action delete(String queue) {

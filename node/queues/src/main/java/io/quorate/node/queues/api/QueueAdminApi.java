@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /**
  * Creates, changes and deletes queues. Any node serves each request. After LEADERSHIP_LOST, a change may or may not have
- * been made. The caller checks the rights. Event loop only.
+ * been made. The caller checks the rights, except those for dead letters. Event loop only.
  */
 public interface QueueAdminApi extends ServiceApi<QueueAdminApi> {
     /**

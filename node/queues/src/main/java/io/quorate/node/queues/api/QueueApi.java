@@ -28,9 +28,6 @@ public interface QueueApi extends ServiceApi<QueueApi> {
     /** @param failed the receipts of the request that were not settled, by their refusal */
     record Received(List<QueueRecord> records, long lockMillis, Map<Refusal, List<String>> failed) {}
 
-    /**
-     * @param lockMillis the time of the renewed locks
-     * @param failed the receipts that were not settled, by their refusal
-     */
-    record Settled(long lockMillis, Map<Refusal, List<String>> failed) {}
+    /** @param failed the receipts that were not settled, by their refusal */
+    record Settled(Map<Refusal, List<String>> failed) {}
 }

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.queues.api;
 
+import io.quorate.node.api.QueueSetting;
+import io.quorate.node.api.QueueSettings;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.security.Operation;
@@ -12,19 +16,60 @@ import io.quorate.node.groups.api.GroupOffsets.Target;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** The definitions of queues as one caller sees them. Event loop only. */
 record VisibleQueueAdmin(QueueAdminApi all, Grant grant) implements QueueAdminApi {
     @Override
     public void create(
             String queue, List<String> topics, Map<String, String> settings, Consumer<Result<QueueDefinition>> answer) {
-        all.create(queue, topics, settings, answer);
+        ifLettersAllowed(queue, topics, settings, answer, () -> all.create(queue, topics, settings, answer));
     }
 
     @Override
     public void alter(String queue, Edit edit, Consumer<Result<QueueDefinition>> answer) {
-        all.alter(queue, edit, grant.showing(VisibleQueueAdmin::ofQueue, answer));
+        ifLettersAllowed(
+                queue,
+                edit.addTopics(),
+                edit.settings(),
+                answer,
+                () -> all.alter(queue, edit, grant.showing(VisibleQueueAdmin::ofQueue, answer)));
+    }
+
+    /** Dead letters copy records. So a change of their settings needs the rights for that copy, also on topics that it does not name. */
+    private void ifLettersAllowed(
+            String queue,
+            List<String> added,
+            Map<String, String> texts,
+            Consumer<Result<QueueDefinition>> answer,
+            Runnable change) {
+        if (!texts.containsKey(QueueSetting.DEAD_LETTER_TOPIC.name())
+                && !texts.containsKey(QueueSetting.COPY_RECORD.name())) {
+            change.run();
+            return;
+        }
+        QueueDefinition absent = new QueueDefinition(queue, 0, 0, QueueSettings.DEFAULT, new TreeMap<>());
+        all.find(queue, found -> (found.isRefusedAs(Reason.UNKNOWN_QUEUE) ? new Result.Ok<>(absent) : found)
+                .orRefuse(answer, before -> {
+                    String target = texts.getOrDefault(
+                            QueueSetting.DEAD_LETTER_TOPIC.name(),
+                            before.settings().deadLetterTopic().orElse(""));
+                    Optional<Refusal> refusal =
+                            target.isEmpty() ? Optional.empty() : whyNoLetters(target, added, before);
+                    refusal.ifPresentOrElse(denied -> answer.accept(new Result.Refused<>(denied)), change);
+                }));
+    }
+
+    private Optional<Refusal> whyNoLetters(String target, List<String> added, QueueDefinition before) {
+        return grant.whyNot(QueueActions.sendDeadLetters(target, added.stream()))
+                .or(
+                        () -> before.topics().keySet().stream()
+                                .flatMap(source -> QueueActions.whyNot(
+                                        grant, QueueActions.sendDeadLetters(target, Stream.of(source)), source)
+                                        .stream())
+                                .findFirst());
     }
 
     @Override

@@ -7,6 +7,8 @@ import io.quorate.node.cluster.diagnosis.FeatureDiagnosis;
 import io.quorate.node.groups.coordinator.GroupSettings;
 import io.quorate.node.groups.rpc.GroupsPlugin;
 import io.quorate.node.protocol.plugin.Plugin;
+import io.quorate.node.queues.admin.QueueLimits;
+import io.quorate.node.queues.rpc.QueuesPlugin;
 import io.quorate.node.transactions.rpc.TransactionsPlugin;
 import java.util.List;
 
@@ -19,6 +21,14 @@ public final class Plugins {
     private Plugins() {}
 
     public static List<Plugin> with(GroupSettings groups, TransactionSettings transactions) {
-        return List.of(new GroupsPlugin(groups), new TransactionsPlugin(transactions), new ArchivePlugin());
+        return with(groups, transactions, QueueLimits.DEFAULT);
+    }
+
+    public static List<Plugin> with(GroupSettings groups, TransactionSettings transactions, QueueLimits queues) {
+        return List.of(
+                new GroupsPlugin(groups),
+                new TransactionsPlugin(transactions),
+                new QueuesPlugin(queues),
+                new ArchivePlugin());
     }
 }

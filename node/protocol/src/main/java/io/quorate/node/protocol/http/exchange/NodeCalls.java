@@ -17,6 +17,8 @@ import io.quorate.node.protocol.rpc.UnreadAnswers;
 import io.quorate.node.protocol.rpc.access.LoginHeaders;
 import io.quorate.node.protocol.rpc.access.TrustedOrigin;
 import io.quorate.v1.AppendRequest;
+import io.quorate.v1.ReceiveRequest;
+import io.quorate.v1.SettleRequest;
 import io.quorate.wire.Forwarding;
 import java.time.Duration;
 import java.util.List;
@@ -124,6 +126,8 @@ public final class NodeCalls {
         ClientCall<Q, P> call = node.channel().newCall(method, options);
         boolean repeatable = exchange.request().getMethod().equals("GET")
                 || UnreadAnswers.changesNothing(method)
+                || request instanceof ReceiveRequest
+                || request instanceof SettleRequest
                 || (request instanceof AppendRequest append
                         && append.getRecords().getProducerId() != 0);
         current = call;

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.queues.letters;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
+import io.quorate.internal.v1.StoreLetters;
+import io.quorate.node.api.AppendListener;
+import io.quorate.node.api.QueueSettings;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.cluster.ask.ProtobufKind;
+import io.quorate.node.cluster.ask.Questions;
+import io.quorate.node.cluster.coordinator.Attempts;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.queue.QueueDefinition;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.cluster.service.NodeService;
+import io.quorate.node.queues.letters.LetterBatch.Form;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.queue.DeadRecords;
+import io.quorate.node.text.ShellWords;
+import io.quorate.raft.log.Payload;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Sends the dead letters of the partitions that this node leads. It drops a dead record only after its letter is committed, so an
+ * election may double a letter, but loses none. It keeps no timer: a partition reports its dead records again at each housekeeping.
+ * Event loop only.
+ */
+public final class DeadLetterSender implements NodeService {
+    private static final ProtobufKind<StoreLetters, Empty> KIND =
+            new ProtobufKind<>(24, StoreLetters.parser(), Empty.parser());
+
+    /** These three limit the memory of the letters under way. */
+    private static final int MAX_AT_ONCE = 4;
+
+    private static final int MAX_RECORDS = 200;
+    private static final int MAX_BYTES = 256 << 10;
+
+    /** A batch that is committed after its question has ended is sent again, so a slow disk gets time. */
+    private static final long STORE_MILLIS = 5_000;
+
+    private record Source(GroupName partition, String queue) {}
+
+    private final NodeContext node;
+    private final Set<Source> waiting = new LinkedHashSet<>();
+    private final Set<Source> sending = new LinkedHashSet<>();
+
+    /** The last refusal of each source whose letters wait. */
+    private final Map<Source, Refusal> stuck = new LinkedHashMap<>();
+
+    private boolean stopped;
+
+    public DeadLetterSender(NodeContext node) {
+        this.node = node;
+        KIND.register(node.questions(), this::store);
+        node.factory().reportDeadRecordsTo((partition, queue) -> {
+            if (waiting.add(new Source(partition, queue))) {
+                node.loop().execute(this::sendSome);
+            }
+        });
+    }
+
+    /** Says why the last attempt to send these dead letters has failed; empty if it has not. */
+    public Optional<String> whyStuck(long groupId, String queue) {
+        return node.registry()
+                .nameOf(groupId)
+                .map(partition -> stuck.get(new Source(partition, queue)))
+                .map(Refusal::message);
+    }
+
+    @Override
+    public void housekeep() {
+        stuck.keySet()
+                .removeIf(source -> node.reports().queues(source.partition().groupId()).stream()
+                        .noneMatch(figures -> figures.queue().equals(source.queue()) && figures.dead() > 0));
+    }
+
+    @Override
+    public void stop() {
+        stopped = true;
+    }
+
+    private void sendSome() {
+        List<Source> next = waiting.stream()
+                .filter(source -> !stopped && !sending.contains(source))
+                .limit(MAX_AT_ONCE - sending.size())
+                .toList();
+        for (Source source : next) {
+            waiting.remove(source);
+            sending.add(source);
+            send(source, Form.MANY);
+        }
+    }
+
+    private void send(Source source, Form form) {
+        Consumer<Result<Boolean>> done = later(result -> onSent(source, form, result));
+        node.registry().queues().find(source.queue()).orRefuse(done, queue -> targetOf(queue, source)
+                .orRefuse(done, target -> node.partitions()
+                        .readDead(
+                                source.partition(),
+                                source.queue(),
+                                form == Form.MANY ? MAX_RECORDS : 1,
+                                MAX_BYTES,
+                                read -> read.orRefuse(
+                                        done, dead -> encode(source, form, queue.settings(), dead, target, done)))));
+    }
+
+    /** The letters of one partition keep their order, because they all go to one partition. */
+    private Result<GroupName> targetOf(QueueDefinition queue, Source source) {
+        String topic = queue.settings().deadLetterTopic().orElse("");
+        return node.registry().findTopic(topic).flatMap(found -> {
+            int number = source.partition().partition() % found.partitions().size();
+            return whyClosed(found)
+                    .<Result<GroupName>>map(Result.Refused::new)
+                    .orElseGet(() -> new Result.Ok<>(
+                            new GroupName(found.partitions().get(number).groupId(), topic, number)));
+        });
+    }
+
+    /** The topic may have been changed, or created again by another owner, since the queue has named it. */
+    private Optional<Refusal> whyClosed(TopicState target) {
+        String topic = target.name();
+        return target.settings().get(TopicSetting.TAKES_DEAD_LETTERS)
+                ? node.registry().restores().whyNotServed(topic)
+                : Optional.of(Refusal.of(
+                        Reason.CHANGE_REFUSED,
+                        "topic \"" + topic + "\" takes no dead letters; allow them with quorate topic alter "
+                                + ShellWords.name(topic, "--set errors.deadletterqueue.group.enable=true")));
+    }
+
+    /** @param done gets true if records were dropped */
+    private void encode(
+            Source source,
+            Form form,
+            QueueSettings settings,
+            DeadRecords dead,
+            GroupName target,
+            Consumer<Result<Boolean>> done) {
+        if (dead.records().isEmpty()) {
+            done.accept(new Result.Ok<>(false));
+            return;
+        }
+        LetterBatch letters = new LetterBatch(
+                source.partition(), source.queue(), form, node.time().millis());
+        Consumer<Result<Empty>> onStored = later(stored -> {
+            if (stored.isRefusedAs(Reason.RECORD_TOO_LARGE) && form == Form.ALONE) {
+                // A new read might begin with another record, which fits.
+                encode(source, Form.BARE, settings, dead, target, done);
+            } else {
+                stored.orRefuse(done, committed -> drop(source, dead, done));
+            }
+        });
+        node.loop()
+                .offload(
+                        node.readers(),
+                        () -> letters.encode(dead, settings.copiesRecords()),
+                        encoded -> encoded.orRefuse(onStored, batch -> ask(target, batch, onStored)),
+                        node.loop()::fail);
+    }
+
+    private void ask(GroupName target, ByteString batch, Consumer<Result<Empty>> answer) {
+        StoreLetters letters = StoreLetters.newBuilder()
+                .setGroupId(target.groupId())
+                .setBatch(batch)
+                .build();
+        node.locator()
+                .leaderOf(target)
+                .filter(node.peers()::takesPart)
+                .ifPresentOrElse(
+                        leader -> node.questions()
+                                .askWhileConnected(
+                                        leader,
+                                        KIND.question(letters),
+                                        STORE_MILLIS,
+                                        Questions.asLeaderOf(target, answer)),
+                        () -> answer.accept(Questions.noLeader(target)));
+    }
+
+    private void drop(Source source, DeadRecords dead, Consumer<Result<Boolean>> done) {
+        List<Long> offsets =
+                dead.records().stream().map(DeadRecords.Dead::offset).toList();
+        node.partitions().dropDead(source.partition(), source.queue(), dead.epoch(), offsets, done);
+    }
+
+    private void onSent(Source source, Form form, Result<Boolean> result) {
+        if (result.isRefusedAs(Reason.RECORD_TOO_LARGE) && form == Form.MANY) {
+            send(source, Form.ALONE);
+            return;
+        }
+        sending.remove(source);
+        result.ifOkOrElse(
+                dropped -> {
+                    stuck.remove(source);
+                    if (dropped) {
+                        waiting.add(source);
+                    }
+                },
+                refusal -> stuck.put(source, refusal));
+        sendSome();
+    }
+
+    /** An answer comes from inside a replica, which the next step must not enter. */
+    private <T> Consumer<Result<T>> later(Consumer<Result<T>> step) {
+        return result -> node.loop().execute(() -> step.accept(result));
+    }
+
+    /** Appends the letters of any node, under the limits of an ordinary append. */
+    private void store(StoreLetters letters, Consumer<Result<Empty>> answer) {
+        node.registry()
+                .nameOf(letters.getGroupId())
+                .map(partition -> node.partitions().openAppend(partition, OptionalLong.empty(), null))
+                .orElseGet(() -> Attempts.later(
+                        "node " + node.self().value() + " does not know the dead-letter topic at the moment"))
+                .orRefuse(
+                        answer,
+                        target -> target.append(Payload.wrap(letters.getBatch().toByteArray()), new AppendListener() {
+                            @Override
+                            public void onCommitted(long baseOffset, long generation, boolean duplicate) {
+                                answer.accept(new Result.Ok<>(Empty.getDefaultInstance()));
+                            }
+
+                            @Override
+                            public void onRefused(Refusal refusal) {
+                                answer.accept(new Result.Refused<>(refusal));
+                            }
+                        }));
+    }
+}

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.queues.letters;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.queue.DeadRecords;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.BatchHeader;
+import io.quorate.wire.CodecUnavailableException;
+import io.quorate.wire.Compression;
+import io.quorate.wire.InvalidBatchException;
+import io.quorate.wire.RecordBatch;
+import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordCursor;
+import io.quorate.wire.RecordHeader;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * Encodes dead records as one batch of dead letters. A letter is its record with thirteen further headers: Kafka's six, and then the
+ * seven that the client's {@code DeadLetter} expects at the end. Any thread.
+ *
+ * @param nowMillis the time of a letter without its record
+ */
+record LetterBatch(GroupName source, String queue, Form form, long nowMillis) {
+    /** After a refusal as too large, the sender tries the next form. */
+    enum Form {
+        MANY,
+        /** One letter, compressed: its record may have fitted its own topic only that way. */
+        ALONE,
+        /** One letter without its record. */
+        BARE
+    }
+
+    private static final String NOT_COPIED = "the record was not copied; ";
+
+    /** @param copiesRecords false: no letter has its record */
+    Result<ByteString> encode(DeadRecords dead, boolean copiesRecords) {
+        RecordBatchBuilder letters = RecordBatchBuilder.version2(
+                BatchHeader.BYTES, form == Form.MANY ? BatchCompressor.NONE : new BatchCompressor(Compression.GZIP));
+        Deque<DeadRecords.Dead> left = new ArrayDeque<>(dead.records());
+        try {
+            for (StoredBatch batch : copiesRecords && form != Form.BARE ? dead.batches() : List.<StoredBatch>of()) {
+                RecordCursor record = batch.open().cursor();
+                while (record.next()) {
+                    while (left.element().offset() < record.offset()) {
+                        addBare(letters, left.remove());
+                    }
+                    addCopy(letters, left.remove(), record);
+                }
+            }
+        } catch (InvalidBatchException | CodecUnavailableException failure) {
+            return new Result.Refused<>(Refusal.of(
+                    Reason.REPLICA_FAILED, "this node cannot decode the dead records: " + failure.getMessage()));
+        }
+        left.forEach(each -> addBare(letters, each));
+        if (letters.sizeBytes() > RecordBatch.MAX_UNCOMPRESSED_BYTES) {
+            return new Result.Refused<>(
+                    Refusal.of(Reason.RECORD_TOO_LARGE, "the dead letters are larger than any batch"));
+        }
+        return new Result.Ok<>(letters.buildView(0, 0, 0));
+    }
+
+    private void addCopy(RecordBatchBuilder letters, DeadRecords.Dead dead, RecordCursor record) {
+        List<RecordHeader> headers = new ArrayList<>(record.headers());
+        headers.addAll(headersOf(dead, causeOf(dead)));
+        if (headers.size() > RecordBatch.MAX_HEADERS) {
+            addBare(letters, dead);
+        } else {
+            letters.append(
+                    Math.max(0, record.timestamp()),
+                    record.hasKey() ? record.key() : null,
+                    record.hasValue() ? record.value() : null,
+                    headers);
+        }
+    }
+
+    private void addBare(RecordBatchBuilder letters, DeadRecords.Dead dead) {
+        letters.append(nowMillis, null, null, headersOf(dead, NOT_COPIED + causeOf(dead)));
+    }
+
+    private static String causeOf(DeadRecords.Dead dead) {
+        if (!dead.reason().isEmpty()) {
+            return dead.reason();
+        }
+        return switch (dead.cause()) {
+            case REJECTED -> "a worker has rejected the record";
+            case EXHAUSTED -> "the record has reached the queue's limit of deliveries";
+            case UNDECODABLE -> "the record's batch cannot be decoded";
+        };
+    }
+
+    private List<RecordHeader> headersOf(DeadRecords.Dead dead, String cause) {
+        return List.of(
+                header("__dlq.errors.topic", source.topic()),
+                header("__dlq.errors.partition", source.partition()),
+                header("__dlq.errors.offset", dead.offset()),
+                header("__dlq.errors.group", queue),
+                header("__dlq.errors.delivery.count", dead.deliveries()),
+                header("__dlq.errors.message", cause),
+                header("quorate.dead.topic", source.topic()),
+                header("quorate.dead.partition", source.partition()),
+                header("quorate.dead.offset", dead.offset()),
+                header("quorate.dead.group", queue),
+                header("quorate.dead.reason", "failed"),
+                header("quorate.dead.attempts", dead.deliveries()),
+                header("quorate.dead.cause", cause));
+    }
+
+    private static RecordHeader header(String name, Object text) {
+        return new RecordHeader(name, text.toString().getBytes(UTF_8));
+    }
+}

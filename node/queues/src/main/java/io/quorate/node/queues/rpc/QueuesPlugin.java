@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.queues.rpc;
+
+import io.grpc.BindableService;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.cluster.service.NodeService;
+import io.quorate.node.door.access.Action;
+import io.quorate.node.protocol.call.Calls;
+import io.quorate.node.protocol.call.Route;
+import io.quorate.node.protocol.plugin.Plugin;
+import io.quorate.node.queues.admin.QueueAdmin;
+import io.quorate.node.queues.admin.QueueLimits;
+import io.quorate.node.queues.api.QueueActions;
+import io.quorate.node.queues.letters.DeadLetterSender;
+import io.quorate.node.queues.work.QueueWork;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.v1.AlterQueueRequest;
+import io.quorate.v1.QueueServiceGrpc;
+import io.quorate.v1.ReceiveRequest;
+import io.quorate.v1.ResetQueueRequest;
+import io.quorate.v1.ResetTarget;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Plugs work queues into a server. */
+public record QueuesPlugin(QueueLimits limits) implements Plugin {
+    private static final String QUEUES = "/v1/queues";
+    private static final String QUEUE = QUEUES + "/{queue}";
+
+    @Override
+    public NodeService newService(NodeContext node) {
+        node.services().add(new QueueAdmin(node, limits));
+        node.services().add(new DeadLetterSender(node));
+        return new QueueWork(node);
+    }
+
+    @Override
+    public void addCalls(Calls calls) {
+        calls.add(QueueServiceGrpc.getReceiveMethod(), QueuesPlugin::toReceive)
+                .post(QUEUE + "/receive", "Wait for records, and lock them")
+                .with(QueuesPlugin::withPlainReceipts);
+        calls.add(
+                        QueueServiceGrpc.getSettleMethod(),
+                        request -> QueueActions.settle(request.getQueue(), Stream.empty()))
+                .post(QUEUE + "/settle", "Accept, release, reject or renew records")
+                .with(QueuesPlugin::withPlainReceipts);
+        calls.add(QueueServiceGrpc.getListQueuesMethod(), QueueActions.LIST_QUEUES)
+                .get(QUEUES, "List the queues");
+        calls.add(
+                        QueueServiceGrpc.getCreateQueueMethod(),
+                        request -> QueueActions.create(request.getQueue(), request.getTopicsList().stream()))
+                .post(QUEUES, "Create a queue");
+        calls.add(QueueServiceGrpc.getDescribeQueueMethod(), request -> QueueActions.describe(request.getQueue()))
+                .get(QUEUE, "Get topics and settings");
+        calls.add(QueueServiceGrpc.getAlterQueueMethod(), QueuesPlugin::toAlter)
+                .patch(QUEUE, "Change topics or settings");
+        calls.add(QueueServiceGrpc.getDeleteQueueMethod(), request -> QueueActions.delete(request.getQueue()))
+                .delete(QUEUE, "Delete a queue; its topics stay");
+        calls.add(QueueServiceGrpc.getResetQueueMethod(), QueuesPlugin::toReset)
+                .post(QUEUE + "/reset", "Start anew at other offsets");
+    }
+
+    /** A worker's body is then simply <code>{"accept": [...]}</code>. */
+    private static Route withPlainReceipts(Route route) {
+        return route.withInput(shape -> shape.inlining("settle"));
+    }
+
+    private static Action toReceive(ReceiveRequest request) {
+        return QueueActions.receive(
+                request.getQueue(), Stream.of(request.getTopic()).filter(topic -> !topic.isEmpty()));
+    }
+
+    private static Action toAlter(AlterQueueRequest request) {
+        return QueueActions.alter(
+                request.getQueue(), request.getAddTopicsList().stream(), request.getRemoveTopicsCount() > 0);
+    }
+
+    private static Action toReset(ResetQueueRequest request) {
+        return QueueActions.reset(
+                request.getQueue(), request.getTargetsList().stream().map(ResetTarget::getTopic), request.getDryRun());
+    }
+
+    @Override
+    public BindableService grpcService(EventLoop loop, Consumer<Runnable> atShutDown) {
+        return new QueueGrpcService();
+    }
+}
