@@ -5,6 +5,7 @@ import io.quorate.kafka.admin.AdminApis;
 import io.quorate.kafka.fetch.FetchApis;
 import io.quorate.kafka.groups.ClassicGroupApis;
 import io.quorate.kafka.groups.ConsumerApis;
+import io.quorate.kafka.groups.ShareGroupApis;
 import io.quorate.kafka.records.ProduceApis;
 import io.quorate.kafka.security.SecurityApis;
 import io.quorate.kafka.topics.TopicApis;
@@ -26,6 +27,7 @@ public final class KafkaProtocol implements Protocol {
         FetchApis.addTo(apis, host);
         ClassicGroupApis.addTo(apis, host);
         ConsumerApis.addTo(apis, host);
+        ShareGroupApis.addTo(apis, host);
         TransactionApis.addTo(apis, host);
         AdminApis.addTo(apis, host);
         SecurityApis.addTo(apis, host);

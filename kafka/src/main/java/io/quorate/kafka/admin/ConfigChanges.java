@@ -147,6 +147,14 @@ record ConfigChanges(Protocol.Host host) {
                                     topology, topic.settings(), withDefaults(topology, topic, values)))
                             .flatMap(change -> planTopic(grant, topology, topic, change, validateOnly)));
         }
+        if (resource.type() == ConfigResource.GROUP) {
+            return GroupConfigs.settingsOf(grant, resource.name(), GroupConfigs.altering(resource.name()))
+                    .flatMap(part.edits()::ofGroup)
+                    .<Call>map(change -> change.isEmpty()
+                            ? Call.NOTHING
+                            : (request, answer) ->
+                                    GroupConfigs.alter(request, resource.name(), change, validateOnly, answer));
+        }
         if (resource.type() != ConfigResource.BROKER) {
             return new Result.Refused<>(ConfigResource.OTHER_TYPE);
         }

@@ -2,6 +2,7 @@
 package io.quorate.kafka.admin;
 
 import io.quorate.node.api.ClusterSettings;
+import io.quorate.node.api.QueueSettings;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SettingType;
@@ -29,6 +30,8 @@ record ConfigEdits(List<Edit> edits, boolean replacesAll) {
     static final byte DELETE = 1;
     static final byte APPEND = 2;
     static final byte SUBTRACT = 3;
+
+    private static final String NO_LIST = "is no list, so it can only be set or deleted";
 
     record Edit(String name, byte operation, @Nullable String value) {}
 
@@ -70,6 +73,20 @@ record ConfigEdits(List<Edit> edits, boolean replacesAll) {
                 throw new IllegalArgumentException("must be set to a value or deleted; it takes " + type.limits());
             }
             change.put(edit.name(), type.toStored(text));
+        });
+    }
+
+    /** An empty value restores the default. That is how Kafka's users switch dead letters off. */
+    Result<Map<String, String>> ofGroup(QueueSettings now) {
+        return changeOf(now.given(), (edit, change) -> {
+            if (edit.operation() > DELETE) {
+                throw new IllegalArgumentException(NO_LIST);
+            }
+            change.put(
+                    edit.name(),
+                    edit.operation() == DELETE
+                            ? ""
+                            : Objects.requireNonNullElse(edit.value(), "").strip());
         });
     }
 
@@ -121,7 +138,7 @@ record ConfigEdits(List<Edit> edits, boolean replacesAll) {
 
     private static String listAfter(Edit edit, SettingType<?> type, String before) {
         if (type.kind() != SettingType.Kind.LIST) {
-            throw new IllegalArgumentException("is no list, so it can only be set or deleted");
+            throw new IllegalArgumentException(NO_LIST);
         }
         Set<String> items = new LinkedHashSet<>(itemsOf(before));
         List<String> named = itemsOf(TopicConfigs.toStored(edit.name(), edit.value()));

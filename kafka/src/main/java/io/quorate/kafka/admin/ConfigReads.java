@@ -12,14 +12,17 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.Topology;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.door.access.Grant;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.protocol.port.Protocol;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
@@ -31,8 +34,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Serves DescribeConfigs and ListConfigResources from this node's registry. Event loop only. */
 record ConfigReads(Protocol.Host host) {
-    /** Kafka's other types of resources: loggers, client metrics and groups. Quorate has none of them. */
-    private static final List<Byte> EMPTY_TYPES = List.of((byte) 8, (byte) 16, (byte) 32);
+    /** Kafka's other types of resources: loggers and client metrics. Quorate has none of them. */
+    private static final List<Byte> EMPTY_TYPES = List.of((byte) 8, (byte) 16);
 
     void describe(Request<DescribeConfigsRequestData> request) {
         // A resource is answered once, so the size of the answer is bounded by the number of topics.
@@ -61,6 +64,9 @@ record ConfigReads(Protocol.Host host) {
 
     private Result<List<ConfigValue>> configsOf(
             Grant grant, ConfigResource resource, boolean current, Connection client) {
+        if (resource.type() == ConfigResource.GROUP) {
+            return GroupConfigs.describe(grant, resource.name());
+        }
         boolean isTopic = resource.type() == ConfigResource.TOPIC;
         if (!isTopic && resource.type() != ConfigResource.BROKER) {
             return new Result.Refused<>(ConfigResource.OTHER_TYPE);
@@ -95,34 +101,49 @@ record ConfigReads(Protocol.Host host) {
         List<Byte> types = request.body().resourceTypes();
         ListConfigResourcesResponseData response = new ListConfigResourcesResponseData();
         if (!types.stream()
-                .allMatch(type ->
-                        type == ConfigResource.TOPIC || type == ConfigResource.BROKER || EMPTY_TYPES.contains(type))) {
+                .allMatch(type -> type == ConfigResource.TOPIC
+                        || type == ConfigResource.BROKER
+                        || type == ConfigResource.GROUP
+                        || EMPTY_TYPES.contains(type))) {
             request.answer(response.setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
             return;
         }
-        Lookups.read(
+        // Version 0 asks only for client metrics.
+        Predicate<Byte> isWanted = type -> request.version() > 0 && (types.isEmpty() || types.contains(type));
+        BiConsumer<Byte, List<String>> add = (type, names) -> {
+            if (isWanted.test(type)) {
+                names.forEach(name -> response.configResources()
+                        .add(new ListConfigResourcesResponseData.ConfigResource()
+                                .setResourceType(type)
+                                .setResourceName(name)));
+            }
+        };
+        Consumer<Result<List<String>>> addGroups = result -> {
+            result.ifOkOrElse(
+                    groups -> add.accept(ConfigResource.GROUP, groups),
+                    refusal ->
+                            response.setErrorCode(ErrorCodes.ofCluster(refusal).code()));
+            request.answer(response);
+        };
+        Lookups.<Boolean>read(
                 request,
                 Actions.DESCRIBE_CLUSTER_SETTINGS.named("ListConfigResources"),
-                (grant, current) -> Lookups.topology(grant).map(topology -> Stream.concat(
-                                grant.topicNames(topology).stream()
-                                        .map(topic -> new ConfigResource(ConfigResource.TOPIC, topic)),
-                                topology.members().stream()
-                                        .map(node -> new ConfigResource(
-                                                ConfigResource.BROKER, String.valueOf(node.nodeId()))))
-                        // Version 0 asks only for client metrics.
-                        .filter(resource ->
-                                request.version() > 0 && (types.isEmpty() || types.contains(resource.type())))
-                        .map(resource -> new ListConfigResourcesResponseData.ConfigResource()
-                                .setResourceType(resource.type())
-                                .setResourceName(resource.name()))
-                        .toList()),
-                result -> {
-                    result.ifOkOrElse(
-                            response::setConfigResources,
-                            refusal -> response.setErrorCode(
-                                    ErrorCodes.ofCluster(refusal).code()));
-                    request.answer(response);
-                });
+                (grant, current) -> Lookups.topology(grant).map(topology -> {
+                    add.accept(ConfigResource.TOPIC, grant.topicNames(topology));
+                    add.accept(
+                            ConfigResource.BROKER,
+                            topology.members().stream()
+                                    .map(node -> String.valueOf(node.nodeId()))
+                                    .toList());
+                    return isWanted.test(ConfigResource.GROUP) && host.door().has(Feature.QUEUES);
+                }),
+                result -> result.orRefuse(addGroups, needsGroups -> {
+                    if (needsGroups) {
+                        GroupConfigs.list(request, addGroups);
+                    } else {
+                        request.answer(response);
+                    }
+                }));
     }
 
     /** The answer to one DescribeConfigs request. */

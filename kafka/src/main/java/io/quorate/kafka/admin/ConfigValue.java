@@ -17,7 +17,8 @@ public record ConfigValue(
         TOPIC(1),
         CLUSTER(3),
         NODE_CONFIGURATION(4),
-        DEFAULT(5);
+        DEFAULT(5),
+        GROUP(8);
 
         private final byte code;
 

@@ -93,7 +93,7 @@ record ConsumerGroupHeartbeat(TopicIds ids) {
     }
 
     /** A name that no topic can have is a missing topic, so the member reads its other ones. */
-    private static List<String> possible(List<String> topics) {
+    static List<String> possible(List<String> topics) {
         return topics.stream().filter(topic -> TopicName.check(topic).isEmpty()).toList();
     }
 

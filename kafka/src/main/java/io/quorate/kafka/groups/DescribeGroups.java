@@ -37,6 +37,8 @@ final class DescribeGroups {
     private static final int READ = 3;
     private static final int DELETE = 6;
     private static final int DESCRIBE = 8;
+    private static final int DESCRIBE_CONFIGS = 10;
+    private static final int ALTER_CONFIGS = 11;
 
     private DescribeGroups() {}
 
@@ -95,7 +97,9 @@ final class DescribeGroups {
     static int operations(Grant grant, String group) {
         return bit(grant, Operation.READ, group, READ)
                 | bit(grant, Operation.DELETE, group, DELETE)
-                | bit(grant, Operation.DESCRIBE, group, DESCRIBE);
+                | bit(grant, Operation.DESCRIBE, group, DESCRIBE)
+                | bit(grant, Operation.DESCRIBE_CONFIGS, group, DESCRIBE_CONFIGS)
+                | bit(grant, Operation.ALTER_CONFIGS, group, ALTER_CONFIGS);
     }
 
     private static int bit(Grant grant, Operation operation, String group, int code) {

@@ -7,13 +7,15 @@ import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
-import io.quorate.node.groups.api.ClassicGroupApi;
+import io.quorate.node.door.access.Grant;
 import io.quorate.node.groups.api.ClassicGroupApi.Listing;
 import io.quorate.node.groups.api.ClassicGroupApi.Stage;
 import io.quorate.node.groups.api.GroupActions;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.api.GroupDescription.Kind;
 import io.quorate.node.groups.coordinator.GroupSettings;
+import io.quorate.node.queues.api.QueueAdminApi;
+import io.quorate.node.queues.share.ShareApi;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -21,6 +23,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
@@ -30,7 +33,7 @@ import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Serves ListGroups and DeleteGroups, for groups of both kinds.
+ * Serves ListGroups and DeleteGroups, for consumer groups of both kinds and for share groups.
  *
  * <p>A list is refused while any coordinator has no leader, so that no group seems to be gone. Clients ask each broker
  * for the groups that it coordinates, so a list lacks those whose coordinator has no {@code kafka.listen}.
@@ -51,21 +54,29 @@ final class GroupAdministration {
     static void list(Request<ListGroupsRequestData> request) {
         Predicate<String> hasState = filter(request.body().statesFilter());
         Predicate<String> hasType = filter(request.body().typesFilter());
-        ClassicMembers.<List<Listing>>enter(
-                request,
+        request.<Stream<ListedGroup>>enter(
                 GroupActions.LIST_GROUPS,
-                ClassicGroupApi::listHere,
-                groups -> request.answer(new ListGroupsResponseData()
-                        .setGroups(groups.stream()
-                                .map(group -> listed(group, request.version()))
-                                .filter(group -> hasState.test(group.groupState()) && hasType.test(group.groupType()))
-                                .toList())),
-                refusal -> {
-                    Errors error = ClassicErrors.of(refusal);
-                    // The client asks every node, so there is no other coordinator for it to find.
-                    Errors retried = error == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_LOAD_IN_PROGRESS : error;
-                    request.answer(new ListGroupsResponseData().setErrorCode(retried.code()));
-                });
+                (grant, answer) -> listHere(grant, request.version(), answer),
+                result -> result.ifOkOrElse(
+                        groups -> request.answer(new ListGroupsResponseData()
+                                .setGroups(groups.filter(group ->
+                                                hasState.test(group.groupState()) && hasType.test(group.groupType()))
+                                        .toList())),
+                        refusal -> {
+                            Errors error = ClassicErrors.of(refusal);
+                            // The client asks every node, so there is no other coordinator for it to find.
+                            Errors retried =
+                                    error == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_LOAD_IN_PROGRESS : error;
+                            request.answer(new ListGroupsResponseData().setErrorCode(retried.code()));
+                        }));
+    }
+
+    private static void listHere(Grant grant, short version, Consumer<Result<Stream<ListedGroup>>> answer) {
+        grant.service(GroupApi.class).orRefuse(answer, groups -> groups.classic()
+                .listHere(found -> answer.accept(found.flatMap(consumers -> grant.service(ShareApi.class)
+                        .map(shares -> Stream.concat(
+                                consumers.stream().map(group -> listed(group, version)),
+                                shares.listHere().stream().map(ShareGroupMembers::listed)))))));
     }
 
     private static Predicate<String> filter(List<String> words) {
@@ -94,9 +105,7 @@ final class GroupAdministration {
                 request.body().groupsNames(),
                 (group, done) -> request.<Boolean>enter(
                         GroupActions.deleteGroup(group),
-                        (grant, answer) -> grant.service(GroupApi.class)
-                                .orRefuse(
-                                        answer, groups -> groups.kafkaOffsets().deleteGroup(group, answer)),
+                        (grant, answer) -> delete(grant, group, answer),
                         result -> done.accept(
                                 result instanceof Result.Refused<Boolean> failure
                                         ? refused.apply(group, failure.refusal())
@@ -111,6 +120,17 @@ final class GroupAdministration {
                             DeletableGroupResult::setGroupId);
                     request.answer(response);
                 });
+    }
+
+    private static void delete(Grant grant, String group, Consumer<Result<Boolean>> answer) {
+        grant.service(QueueAdminApi.class).orRefuse(answer, queues -> {
+            if (queues.known(group).isPresent()) {
+                ShareGroupApis.whenEmpty(grant, group, answer, admin -> admin.delete(group, answer));
+            } else {
+                grant.service(GroupApi.class)
+                        .orRefuse(answer, groups -> groups.kafkaOffsets().deleteGroup(group, answer));
+            }
+        });
     }
 
     /** Serves each group once, however often it is named. So an answer is no larger than the coordinators' state. */

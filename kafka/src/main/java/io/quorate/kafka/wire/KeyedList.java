@@ -7,9 +7,12 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
@@ -32,6 +35,12 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgePartition;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTopic;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.ShareFetchRequestData.FetchTopic;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.types.Schema;
 import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
@@ -53,16 +62,12 @@ record KeyedList<M, E extends Message & Element>(
         BiConsumer<M, List<E>> fill,
         List<Schema> rowSchemas,
         List<KeyedList<E, ?>> inner) {
-    private static final KeyedList<CreatableTopic, CreatableReplicaAssignment> ASSIGNMENTS = new KeyedList<>(
+    private static final KeyedList<CreatableTopic, CreatableReplicaAssignment> ASSIGNMENTS = numbered(
             "assignments",
+            CreatableTopic::assignments,
             CreatableReplicaAssignment::new,
-            (topic, rows) -> KeyedRows.fillByNumber(
-                    topic.assignments(),
-                    rows,
-                    CreatableReplicaAssignment::partitionIndex,
-                    CreatableReplicaAssignment::setPartitionIndex),
-            List.of(),
-            List.of());
+            CreatableReplicaAssignment::partitionIndex,
+            CreatableReplicaAssignment::setPartitionIndex);
 
     private static final KeyedList<CreatableTopic, CreatableTopicConfig> CONFIGS = named(
             "configs",
@@ -121,6 +126,44 @@ record KeyedList<M, E extends Message & Element>(
                             OffsetDeleteRequestTopic::new,
                             OffsetDeleteRequestTopic::name,
                             OffsetDeleteRequestTopic::setName)),
+            Map.entry(
+                    ApiMessageType.SHARE_FETCH,
+                    topicsById(
+                                    ShareFetchRequestData::topics,
+                                    FetchTopic::new,
+                                    FetchTopic::topicId,
+                                    FetchTopic::setTopicId)
+                            .with(
+                                    FetchTopic.SCHEMAS,
+                                    List.of(numbered(
+                                            "partitions",
+                                            FetchTopic::partitions,
+                                            FetchPartition::new,
+                                            FetchPartition::partitionIndex,
+                                            FetchPartition::setPartitionIndex)))),
+            Map.entry(
+                    ApiMessageType.SHARE_ACKNOWLEDGE,
+                    topicsById(
+                                    ShareAcknowledgeRequestData::topics,
+                                    AcknowledgeTopic::new,
+                                    AcknowledgeTopic::topicId,
+                                    AcknowledgeTopic::setTopicId)
+                            .with(
+                                    AcknowledgeTopic.SCHEMAS,
+                                    List.of(numbered(
+                                            "partitions",
+                                            AcknowledgeTopic::partitions,
+                                            AcknowledgePartition::new,
+                                            AcknowledgePartition::partitionIndex,
+                                            AcknowledgePartition::setPartitionIndex)))),
+            Map.entry(
+                    ApiMessageType.ALTER_SHARE_GROUP_OFFSETS,
+                    named(
+                            "topics",
+                            AlterShareGroupOffsetsRequestData::topics,
+                            AlterShareGroupOffsetsRequestTopic::new,
+                            AlterShareGroupOffsetsRequestTopic::topicName,
+                            AlterShareGroupOffsetsRequestTopic::setTopicName)),
             Map.entry(
                     ApiMessageType.DESCRIBE_LOG_DIRS,
                     named(
@@ -203,6 +246,33 @@ record KeyedList<M, E extends Message & Element>(
                 field,
                 newRow,
                 (message, rows) -> KeyedRows.fillByName(table.apply(message), rows, name, setName),
+                List.of(),
+                List.of());
+    }
+
+    private static <M, E extends Message & Element> KeyedList<M, E> numbered(
+            String field,
+            Function<M, ImplicitLinkedHashCollection<E>> table,
+            Supplier<E> newRow,
+            Function<E, Integer> number,
+            BiConsumer<E, Integer> setNumber) {
+        return new KeyedList<>(
+                field,
+                newRow,
+                (message, rows) -> KeyedRows.fillByNumber(table.apply(message), rows, number, setNumber),
+                List.of(),
+                List.of());
+    }
+
+    private static <M, E extends Message & Element> KeyedList<M, E> topicsById(
+            Function<M, ImplicitLinkedHashCollection<E>> table,
+            Supplier<E> newRow,
+            Function<E, Uuid> id,
+            BiConsumer<E, Uuid> setId) {
+        return new KeyedList<>(
+                "topics",
+                newRow,
+                (message, rows) -> KeyedRows.fillById(table.apply(message), rows, id, setId),
                 List.of(),
                 List.of());
     }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
 import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection.Element;
 
@@ -36,6 +37,11 @@ public final class KeyedRows {
             Function<E, Integer> number,
             BiConsumer<E, Integer> setNumber) {
         fill(table, rows, number, setNumber, Integer::valueOf);
+    }
+
+    public static <E extends Element> void fillById(
+            ImplicitLinkedHashCollection<E> table, List<E> rows, Function<E, Uuid> id, BiConsumer<E, Uuid> setId) {
+        fill(table, rows, id, setId, number -> new Uuid(0, Integer.toUnsignedLong(number)));
     }
 
     private static <E extends Element, K> void fill(

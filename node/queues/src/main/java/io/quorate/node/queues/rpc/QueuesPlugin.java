@@ -12,6 +12,7 @@ import io.quorate.node.queues.admin.QueueAdmin;
 import io.quorate.node.queues.admin.QueueLimits;
 import io.quorate.node.queues.api.QueueActions;
 import io.quorate.node.queues.letters.DeadLetterSender;
+import io.quorate.node.queues.share.ShareGroups;
 import io.quorate.node.queues.work.QueueWork;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.AlterQueueRequest;
@@ -29,7 +30,9 @@ public record QueuesPlugin(QueueLimits limits) implements Plugin {
 
     @Override
     public NodeService newService(NodeContext node) {
-        node.services().add(new QueueAdmin(node, limits));
+        QueueAdmin admin = new QueueAdmin(node, limits);
+        node.services().add(admin);
+        node.services().add(new ShareGroups(node, admin));
         node.services().add(new DeadLetterSender(node));
         return new QueueWork(node);
     }

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** The limits of the workers' requests, and their refusals. */
-final class WorkLimits {
+public final class WorkLimits {
     static final int MAX_RECORDS = 1_000;
     static final int MAX_BYTES = 1 << 20;
     static final int MAX_WAIT_MILLIS = 20_000;
@@ -20,7 +20,7 @@ final class WorkLimits {
     static final int MAX_CALLS = 4_000;
 
     /** A lock or a settlement takes about this much of the log. It counts against the worker's quota of writes. */
-    static final int COMMAND_BYTES = 32;
+    public static final int COMMAND_BYTES = 32;
 
     private static final long RETRY_MILLIS = 1_000;
 
