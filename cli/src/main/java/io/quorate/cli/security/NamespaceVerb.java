@@ -113,6 +113,16 @@ public final class NamespaceVerb extends VerbGroup {
         @Option(names = "--max-rules", paramLabel = "N", description = "Rules about its names, for any user.")
         private @Nullable Long rules;
 
+        @Option(names = "--max-queues", paramLabel = "N", description = "Queues.")
+        private @Nullable Long queues;
+
+        @Option(
+                names = "--max-queue-rows",
+                paramLabel = "N",
+                description =
+                        "Running, delayed and dead records of its queues, beyond 32 for each queue and partition.")
+        private @Nullable Long queueRows;
+
         @Option(names = "--default-partitions", paramLabel = "N", description = "For new topics.")
         private @Nullable Integer partitions;
 
@@ -136,6 +146,8 @@ public final class NamespaceVerb extends VerbGroup {
             limit(Limit.USERS, users);
             limit(Limit.TOKENS, tokens);
             limit(Limit.RULES, rules);
+            limit(Limit.QUEUES, queues);
+            limit(Limit.QUEUE_ROWS, queueRows);
             change = partitions == null ? change : change.withDefaultPartitions(partitions);
             change = replicationFactor == null ? change : change.withDefaultReplicationFactor(replicationFactor);
             settings.forEach((name, value) -> change = change.withDefaultSetting(name, value));

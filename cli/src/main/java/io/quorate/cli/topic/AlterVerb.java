@@ -95,6 +95,7 @@ final class AlterVerb extends ClientVerb {
     private List<String> sentences(TopicPrice price) {
         List<String> sentences = new ArrayList<>();
         price.ofSettings(settings.options(), this::sizes).ifPresent(sentences::add);
+        price.ofQueues(settings.options()).ifPresent(sentences::add);
         price.ofCompaction(settings.options()).ifPresent(sentences::add);
         price.ofPartitions(partitions).ifPresent(sentences::add);
         if (replicas != null) {

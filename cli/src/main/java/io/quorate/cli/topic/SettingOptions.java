@@ -104,6 +104,7 @@ final class SettingOptions {
         Map<String, String> byName = byName();
         boolean hasRetention = (retention != null && !retention.isZero())
                 || (retentionBytes != null && retentionBytes.bytes() > 0)
+                || byName.containsKey(TopicSetting.RETENTION_QUEUES.name())
                 || byName.containsKey(TopicSetting.RETENTION_MS.name())
                 || byName.containsKey(TopicSetting.RETENTION_BYTES.name());
         String policy = byName.computeIfAbsent(

@@ -152,6 +152,19 @@ final class TopicPrice {
                 + holes());
     }
 
+    /** Empty unless queues begin to delete the records that they have finished, or stop waiting for another queue. */
+    Optional<String> ofQueues(TopicOptions change) {
+        List<String> before = present().retentionQueues();
+        List<String> after = changed(present(), change).retentionQueues();
+        if (after.isEmpty() || (!before.isEmpty() && after.containsAll(before))) {
+            return Optional.empty();
+        }
+        Map<Integer, TailInfo> tails = tails();
+        return Optional.of("retention.queues deletes those of the " + count(records(tails), "record") + " of "
+                + topic.name() + " that are finished or skipped by " + String.join(" and ", after)
+                + ", for good and for all readers" + notCounted(tails.keySet()) + holes());
+    }
+
     /** Empty unless compaction starts, or may remove records earlier than it does now. */
     Optional<String> ofCompaction(TopicOptions change) {
         Optional<Compaction> before = present().compaction();

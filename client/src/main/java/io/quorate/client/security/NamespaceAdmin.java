@@ -20,7 +20,10 @@ public interface NamespaceAdmin {
         TRANSACTIONAL_IDS,
         USERS,
         TOKENS,
-        RULES;
+        RULES,
+        QUEUES,
+        /** The room of its queues for unfinished records, beyond 32 for each queue and partition. */
+        QUEUE_ROWS;
 
         @Override
         public String toString() {

@@ -62,6 +62,7 @@ class ReferenceTest {
         REGIONS.put("keys", Settings::keys);
         REGIONS.put("topic-settings", Settings::ofTopics);
         REGIONS.put("settings-without-effect", Settings::withoutEffect);
+        REGIONS.put("queue-settings", Settings::ofQueues);
         REGIONS.put("cluster-settings", Settings::ofCluster);
         REGIONS.put("routes", () -> Requests.ofHttp(node().openApi()));
         REGIONS.put("kafka-requests", () -> Requests.ofKafka(node().kafka()));

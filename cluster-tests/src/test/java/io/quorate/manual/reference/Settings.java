@@ -4,6 +4,7 @@ package io.quorate.manual.reference;
 import static io.quorate.manual.reference.Markdown.code;
 
 import io.quorate.node.api.ClusterSettings;
+import io.quorate.node.api.QueueSetting;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.config.ConfigKeys;
 import java.util.List;
@@ -51,6 +52,18 @@ final class Settings {
 
     private static Stream<TopicSetting<?>> topicSettings() {
         return TopicSetting.all().values().stream();
+    }
+
+    static String ofQueues() {
+        return Markdown.table(
+                List.of("name", "default", "if created by Kafka's clients", "values", "meaning"),
+                QueueSetting.all().values().stream()
+                        .map(row -> List.of(
+                                code(row.name()),
+                                row.orElse().toString(),
+                                row.kafkasDefault().toString(),
+                                Markdown.ofPlain(row.type().limits()),
+                                row.description())));
     }
 
     static String ofCluster() {

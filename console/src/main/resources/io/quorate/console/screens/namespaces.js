@@ -29,6 +29,7 @@ const CLUSTER = /** @type {const} */ ({operation: 'alter'});
 const AMOUNTS = [
   ['replicas', 'Replicas'], ['storedBytes', 'Stored bytes'], ['groups', 'Groups'], ['offsets', 'Offsets'],
   ['transactionalIds', 'Transactional ids'], ['users', 'Users'], ['tokens', 'Tokens'], ['rules', 'Rules'],
+  ['queues', 'Queues'], ['queueRows', 'Queue rows'],
 ];
 
 const administered = () => session.me?.administeredNamespaces ?? [];

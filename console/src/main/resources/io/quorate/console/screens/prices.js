@@ -84,6 +84,13 @@ export async function priceOfRetention({name: topic, partitions}, {ms, bytes}) {
   return notice('warn', `A retention of ${limits} may delete up to ${most} of the ${all} now, for good.${doubt || ' Only whole files of the log go, so it may be fewer, or none.'}`);
 }
 
+/** @param {Api['Topic']} topic @param {string[]} queues */
+export async function priceOfQueues({name, partitions}, queues) {
+  const logs = await logsOf(name);
+  return notice('warn', `This deletes those of the ${plural(recordsOf(logs), 'record')} that are finished or skipped by ${queues.join(' and ')}, for good and for all readers.${
+    notCounted(partitions.length - logs.length)}`);
+}
+
 /** @param {Api['Topic']} topic @param {import('./compaction.js').Lags} lags @param {boolean} starts whether the topic is not compacted yet */
 export async function priceOfCompaction({name, partitions}, {minLag, tombstones}, starts) {
   const limits = `${minLag ? ` once they are ${written(DURATION, minLag)} old` : ''}, and tombstones ${tombstones ? `${written(DURATION, tombstones)} later` : 'right after'}.`;

@@ -17,7 +17,7 @@ import {compactionPanel, LAGS, lagsOf, stricterCompaction} from './compaction.js
 import {someGroups} from './group-excerpt.js';
 import {keyLookup} from './key-lookup.js';
 import {partitionList} from './partition-list.js';
-import {priceOfCompaction, priceOfReplicas, priceOfRetention, priceOfTopic} from './prices.js';
+import {priceOfCompaction, priceOfQueues, priceOfReplicas, priceOfRetention, priceOfTopic} from './prices.js';
 
 /** The settings that limit what is kept. */
 const LIMITS = new Map([['retention.ms', DURATION], ['retention.bytes', SIZE]]);
@@ -85,7 +85,6 @@ export const givenSettings = (value, present) => [
  * @param {Record<string, string>} present
  */
 function stricterLimits(value, present) {
-  const keepsAll = (policy = '') => policy !== '' && !policy.includes('delete');
   const {'cleanup.policy': policy = present['cleanup.policy']} = Object.fromEntries(assignments(value('more')));
   const [ms = 0n, size = 0n] = [...LIMITS].map(([name, measure]) => {
     const before = keepsAll(present['cleanup.policy']) ? 0n : BigInt(present[name] ?? 0);
@@ -94,6 +93,22 @@ function stricterLimits(value, present) {
   });
   return ms > 0n || size > 0n ? {ms, bytes: size} : undefined;
 }
+
+/**
+ * The new `retention.queues`, if the topic then waits for fewer queues before it deletes a record; otherwise none.
+ *
+ * @param {import('../ui/action.js').Values} value
+ * @param {Record<string, string>} present
+ */
+function stricterQueues(value, present) {
+  /** @param {Record<string, string>} settings */
+  const named = ({'retention.queues': names = '', 'cleanup.policy': policy = ''}) =>
+    (keepsAll(policy) || names === 'none' ? [] : names.split(',').map(name => name.trim()).filter(Boolean));
+  const [before, after] = [named(present), named({...present, ...Object.fromEntries(assignments(value('more')))})];
+  return before.length > 0 && before.every(name => after.includes(name)) ? [] : after;
+}
+
+const keepsAll = (policy = '') => policy !== '' && !policy.includes('delete');
 
 /** @param {string} name */
 export function topicScreen(name) {
@@ -210,11 +225,14 @@ function alter(described) {
       ...RETENTION_FIELDS.map(field => ({...field, value: withUnit(field.name, present[field.name])})),
       OTHER_SETTINGS,
     ],
-    destroys: value => fewer(value('replicas')) > 0 || stricterLimits(value, present) !== undefined || compacts(value) !== undefined,
+    destroys: value => fewer(value('replicas')) > 0 || stricterLimits(value, present) !== undefined || compacts(value) !== undefined
+      || stricterQueues(value, present).length > 0,
     preview: value => {
       const [limits, lags, left] = [stricterLimits(value, present), compacts(value), fewer(value('replicas'))];
+      const queues = stricterQueues(value, present);
       return Promise.all([
         limits ? priceOfRetention(described, limits) : nothing,
+        queues.length > 0 ? priceOfQueues(described, queues) : nothing,
         lags ? priceOfCompaction(described, lags, !lagsOf(present)) : nothing,
         left ? priceOfReplicas(described, left) : nothing,
       ]);

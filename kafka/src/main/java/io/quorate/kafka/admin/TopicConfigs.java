@@ -53,6 +53,7 @@ public final class TopicConfigs {
         ROWS.remove(TopicSetting.LEADER_ZONE.name());
         ROWS.remove(TopicSetting.COMPACTION.name());
         ROWS.remove(TopicSetting.TIERING.name());
+        ROWS.remove(TopicSetting.RETENTION_QUEUES.name());
         ROWS.values().removeIf(row -> row.feature() == Feature.DECLARED_TOPICS);
     }
 

@@ -19,6 +19,7 @@ import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.cluster.events.EventRing;
 import io.quorate.node.cluster.metadata.MetadataLimits;
+import io.quorate.node.cluster.queue.RoomLedger;
 import io.quorate.node.cluster.setup.NodeSettings;
 import io.quorate.node.door.login.TrustedProxies;
 import io.quorate.node.replication.bucket.ArchiveSetup;
@@ -362,6 +363,12 @@ public final class ConfigKeys {
             hostPort(),
             "Where this node serves `/metrics` for Prometheus. It follows `tls.mode`." + " Default: nowhere.");
 
+    static final ConfigKey<Integer> QUEUE_ROWS = withDefault(
+            "queues.max_rows",
+            integer(0, 100_000_000),
+            RoomLedger.DEFAULT_CLUSTER_ROWS,
+            "The [extra rows](limits.md#rows) of all queues of the cluster. Give all nodes the same value.");
+
     static final ConfigKey<Integer> IO_LOOPS = derived(
             "threads.io_loops",
             integer(0, 16),
@@ -504,6 +511,7 @@ public final class ConfigKeys {
             MAX_TAIL_BYTES,
             MAX_UNREAD_BYTES,
             MAX_CONNECTIONS,
+            QUEUE_ROWS,
             IO_LOOPS,
             EVENTS_MAX_BYTES,
             SCRUB_BYTES_PER_SECOND,

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.api.KafkaAddresses;
+import io.quorate.node.cluster.queue.RoomLedger;
 import io.quorate.node.cluster.setup.NodeSettings;
 import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.node.replication.repair.ScrubSettings;
@@ -92,6 +93,11 @@ public record NodeConfig(
                 AuthConfig.of(config),
                 kafkaListen,
                 Optional.of(config));
+    }
+
+    /** Returns {@code queues.max_rows}. */
+    public static int maxQueueRows(Optional<EffectiveConfig> configuration) {
+        return configuration.map(config -> config.get(ConfigKeys.QUEUE_ROWS)).orElse(RoomLedger.DEFAULT_CLUSTER_ROWS);
     }
 
     public String clusterId() {

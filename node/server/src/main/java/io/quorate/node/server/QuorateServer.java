@@ -14,6 +14,7 @@ import io.quorate.node.cluster.security.FirstAdministrator;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.cluster.setup.NodeSettings;
 import io.quorate.node.config.ArchiveConfig;
+import io.quorate.node.config.NodeConfig;
 import io.quorate.node.config.TracesConfig;
 import io.quorate.node.door.Door;
 import io.quorate.node.protocol.call.Calls;
@@ -190,7 +191,7 @@ public final class QuorateServer implements AutoCloseable {
 
     /** Starts a server whose seams a test has wrapped, to inject faults. */
     public static QuorateServer start(ServerOptions options, UnaryOperator<NodeRuntime.Seams> wrap) {
-        return start(options, wrap, Plugins.ALL);
+        return start(options, wrap, Plugins.withQueueRows(NodeConfig.maxQueueRows(options.configuration())));
     }
 
     /** Starts a server that has only these features. */

@@ -160,7 +160,20 @@ class NamespaceLimitsTest {
                 Map.of(
                         "shop.",
                         new Holdings(
-                                0, Map.of(Limit.REPLICAS, 0L, Limit.USERS, 1L, Limit.TOKENS, 1L, Limit.RULES, 1L))),
+                                0,
+                                Map.of(
+                                        Limit.REPLICAS,
+                                        0L,
+                                        Limit.USERS,
+                                        1L,
+                                        Limit.TOKENS,
+                                        1L,
+                                        Limit.RULES,
+                                        1L,
+                                        Limit.QUEUES,
+                                        0L,
+                                        Limit.QUEUE_ROWS,
+                                        0L))),
                 registry.shares().holdings(11));
     }
 

@@ -167,9 +167,7 @@ final class QueueCopies implements QueueRegistry {
         int extraRows = Math.max(0, asked.rows() - tuning().minRoom());
         return queues.pair(known.queue(), partition)
                 .filter(pair -> pair.epoch() == known.epoch() && pair.grant() == known.grant())
-                // A leader that has begun to return room needs a new grant before it may use that room again.
-                .filter(pair ->
-                        ledger.grant(known.queue(), pair, extraRows) != pair.extraRows() || known.room() < roomOf(pair))
+                .filter(pair -> ledger.grant(known.queue(), pair, extraRows) != pair.extraRows())
                 .map(pair ->
                         new QueueChange.Wish(known.queue(), pair.groupId(), pair.epoch(), pair.grant(), extraRows));
     }

@@ -20,6 +20,13 @@ public final class Plugins {
 
     private Plugins() {}
 
+    public static List<Plugin> withQueueRows(int maxRows) {
+        return with(
+                GroupSettings.DEFAULT,
+                TransactionSettings.DEFAULT,
+                new QueueLimits(maxRows, QueueLimits.DEFAULT.tuning()));
+    }
+
     public static List<Plugin> with(GroupSettings groups, TransactionSettings transactions) {
         return with(groups, transactions, QueueLimits.DEFAULT);
     }

@@ -247,7 +247,7 @@ public class FeatureLevelTest {
         }
     }
 
-    private static PeerMessage atLevelThree(PeerMessage.Status status) {
+    public static PeerMessage atLevelThree(PeerMessage.Status status) {
         return new PeerMessage.Status(
                 status.clientAddress(),
                 status.incarnation(),

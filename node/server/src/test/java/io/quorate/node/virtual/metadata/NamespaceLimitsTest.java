@@ -47,7 +47,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("A namespace")
-class NamespaceLimitsTest {
+public class NamespaceLimitsTest {
     /** The kind of this question between nodes. */
     private static final int USAGE_REPORT = 20;
 
@@ -84,7 +84,7 @@ class NamespaceLimitsTest {
         cluster.run(SETTLE_MILLIS);
     }
 
-    static Namespace.Edit shop(Map<Limit, Long> limits) {
+    public static Namespace.Edit shop(Map<Limit, Long> limits) {
         return new Namespace.Edit(
                 "shop.",
                 limits,

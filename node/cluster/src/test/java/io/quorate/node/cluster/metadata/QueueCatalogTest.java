@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import static io.quorate.node.api.QueueSettings.NATIVE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.QueueSettings;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.Namespace;
+import io.quorate.node.cluster.queue.QueueCatalog;
+import io.quorate.node.cluster.queue.QueueChange;
+import io.quorate.node.cluster.queue.QueueDefinition;
+import io.quorate.node.cluster.queue.QueueDefinition.Pair;
+import io.quorate.node.cluster.queue.RoomLedger;
+import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.feature.Feature;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("The registry with queues")
+class QueueCatalogTest {
+    private static final int ROWS = RoomLedger.DEFAULT_CLUSTER_ROWS;
+
+    private final List<Outcome> outcomes = new ArrayList<>();
+    private final MetadataStateMachine registry = new MetadataStateMachine((id, outcome) -> outcomes.add(outcome));
+    private final QueueCatalog queues = registry.queues();
+
+    @BeforeEach
+    void found() {
+        apply(new Change.RaiseFeatureLevel(Feature.QUEUES.level()));
+        apply(new Change.RegisterNode(new NodeId(1), "client:1", 1, "peer:1"));
+        topic("jobs", 2);
+    }
+
+    private Outcome apply(Change change) {
+        registry.apply(new LogEntry(
+                new EntryId(1, outcomes.size() + 1),
+                EntryType.COMMAND,
+                0,
+                0,
+                0,
+                MetadataCodec.encode(new MetadataCodec.Command(1, change))));
+        return outcomes.get(outcomes.size() - 1);
+    }
+
+    private Outcome apply(QueueChange change) {
+        return apply(new Change.Queues(change));
+    }
+
+    private static List<List<NodeId>> placed(int partitions) {
+        return Collections.nCopies(partitions, List.of(new NodeId(1)));
+    }
+
+    private void topic(String name, int partitions) {
+        apply(new Change.CreateTopic(name, 1, TopicSettings.DEFAULT, placed(partitions)));
+    }
+
+    private Outcome addPartition() {
+        return apply(new Change.AlterTopic("jobs", 0, TopicSettings.Change.NONE, 0, placed(1), 0));
+    }
+
+    private void shop(Map<Limit, Long> limits) {
+        apply(new Change.Access(new AccessChange.CreateNamespace(new Namespace.Edit(
+                "shop.",
+                limits,
+                OptionalInt.empty(),
+                OptionalInt.empty(),
+                TopicSettings.Change.NONE,
+                List.of(),
+                List.of()))));
+    }
+
+    /** Starts partition 0 of each topic at offset 7. */
+    private QueueChange.Define plan(String queue, String... topics) {
+        return new QueueChange.Define(
+                queue,
+                queues.named(queue).map(QueueDefinition::version).orElse(0L),
+                NATIVE,
+                List.of(),
+                Stream.of(topics)
+                        .map(topic -> new QueueChange.Start(
+                                registry.topics().get(topic).firstGroupId(), 7, 3))
+                        .toList());
+    }
+
+    private void define(String queue, String... topics) {
+        assertInstanceOf(Outcome.QueuesChanged.class, apply(plan(queue, topics)));
+    }
+
+    private Pair pair(String queue, int partition) {
+        return queues.named(queue).orElseThrow().pairsOf("jobs").get(partition);
+    }
+
+    private QueueChange wish(String queue, int rows, int clusterRows) {
+        Pair pair = pair(queue, 0);
+        return new QueueChange.Resize(
+                clusterRows, List.of(new QueueChange.Wish(queue, pair.groupId(), pair.epoch(), pair.grant(), rows)));
+    }
+
+    private void assertBound(String queue, int clusterRows, int granted, String advice) {
+        define(queue, "jobs");
+        apply(wish(queue, ROWS, clusterRows));
+        assertEquals(granted, pair(queue, 0).extraRows());
+        String given =
+                queues.room(clusterRows).boundOf(queue, pair(queue, 0)).advice().get();
+        assertTrue(given.contains(advice), given);
+    }
+
+    private static void assertRefused(String text, Outcome outcome) {
+        Refusal refusal = assertInstanceOf(Outcome.Refused.class, outcome).refusal();
+        assertTrue(refusal.message().contains(text), refusal::toString);
+    }
+
+    @Test
+    @DisplayName("gives only the partitions of a reset a new epoch, and ignores late copies of a reset or deletion")
+    void lateChanges() {
+        define("q", "jobs");
+        Pair other = pair("q", 1);
+        QueueChange.Define reset = plan("q", "jobs");
+
+        apply(reset);
+
+        assertEquals(other, pair("q", 1));
+        assertNotEquals(other.epoch(), pair("q", 0).epoch());
+        assertRefused("changed meanwhile", apply(reset));
+        assertRefused("changed meanwhile", apply(new QueueChange.Delete("q", reset.version())));
+    }
+
+    @Test
+    @DisplayName("gives another life another epoch at the same index")
+    void epochsOfLives() {
+        QueueChange creation = plan("q", "jobs");
+        queues.apply(creation, new EntryId(1, 9));
+        long first = pair("q", 0).epoch();
+
+        queues.replaceAll(List.of());
+        queues.apply(creation, new EntryId(Breaks.after(1, 0), 9));
+
+        assertTrue(pair("q", 0).epoch() > first);
+    }
+
+    @Test
+    @DisplayName("starts a partition at 0 that was added after the plan, and refuses the starts of a deleted topic")
+    void topicsChangeMeanwhile() {
+        QueueChange first = plan("q", "jobs");
+        QueueChange second = plan("late", "jobs");
+        addPartition();
+        apply(first);
+        assertEquals(0, pair("q", 2).startOffset());
+
+        apply(new Change.DeleteTopic("jobs", 0));
+        topic("jobs", 2);
+
+        assertRefused("changed meanwhile", apply(second));
+        assertEquals(List.of(), queues.namesOn("jobs"));
+    }
+
+    @Test
+    @DisplayName("ignores a late return of room, although the pair has the same room again")
+    void lateReturn() {
+        define("q", "jobs");
+        apply(wish("q", 100, ROWS));
+        QueueChange returned = wish("q", 0, ROWS);
+        apply(wish("q", 100, ROWS));
+
+        apply(returned);
+
+        assertEquals(100, pair("q", 0).extraRows());
+    }
+
+    @Test
+    @DisplayName("gives out room up to the limits of a pair, a partition and the cluster, and names the cure")
+    void room() {
+        assertBound("a", ROWS, 99_968, "100000 rows in a partition; add partitions");
+        assertBound("b", 160_000, 60_032, "160000 extra rows; raise queues.max_rows");
+        assertBound("c", ROWS, 90_000, "250000 extra rows; add partitions");
+
+        apply(wish("b", ROWS, 10));
+        assertEquals(60_032, pair("b", 0).extraRows(), "a lower limit takes no room away");
+    }
+
+    @Test
+    @DisplayName("keeps a namespace within its limits and its shares")
+    void namespaces() {
+        shop(Map.of(Limit.QUEUES, 1L, Limit.QUEUE_ROWS, 200L));
+        assertBound("shop.a", 1_000, 200, "`quorate namespace alter shop. --max-queue-rows`");
+        assertBound("other", 1_000, 600, "three times what stays free");
+        assertRefused("`quorate namespace alter shop. --max-queues`", apply(plan("shop.b")));
+        assertEquals(200, registry.shares().holdings(0).get("shop.").amounts().get(Limit.QUEUE_ROWS));
+
+        topic("wide", 1_000);
+        IntStream.range(0, 7).forEach(i -> define("q" + i, "wide"));
+        assertRefused("8002 of the 10000 pairs", apply(plan("greedy", "wide")));
+        define("shop.a", "wide");
+    }
+
+    @Test
+    @DisplayName("refuses queues, topics and partitions beyond its limits, and names the cure")
+    void limits() {
+        IntStream.range(0, 100).forEach(i -> define("q" + i, "jobs"));
+        assertRefused("101 queues, the limit is 100; delete one", apply(plan("more", "jobs")));
+
+        String[] many = IntStream.range(0, 1_001).mapToObj(i -> "t" + i).toArray(String[]::new);
+        Stream.of(many).forEach(name -> topic(name, 1));
+        assertRefused("1001 topics, the limit is 1000; divide", apply(plan("more", many)));
+
+        topic("wide", 980);
+        IntStream.range(0, 10).forEach(i -> define("q" + i, "wide"));
+        assertRefused(
+                "10001 pairs of a queue and a partition, the limit is 10000; delete queues", apply(plan("more", "t0")));
+        assertRefused("10100 pairs", addPartition());
+        define("q0", "jobs");
+
+        IntStream.range(100, 10_000).forEach(i -> define("q" + i));
+        assertRefused("10001 queues, the limit is 10000; delete some", apply(plan("more")));
+    }
+
+    @Test
+    @DisplayName("keeps its queues in a snapshot")
+    void snapshot() {
+        apply(new QueueChange.Define(
+                "q",
+                0,
+                new QueueSettings(true, Map.of("queue.order", "key")),
+                List.of(),
+                plan("q", "jobs").starts()));
+        apply(wish("q", 100, ROWS));
+
+        assertEquals(
+                List.copyOf(queues.all()),
+                RegistryCodec.decode(registry.freeze().encode()).queues());
+    }
+}
