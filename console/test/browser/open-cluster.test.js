@@ -499,6 +499,30 @@ describe('a stuck group', () => {
   });
 });
 
+describe('a queue', () => {
+  inBrowser('shows its records by state, and a silent partition as unknown', async page => {
+    await createTopic(cluster, 'jobs', [{value: 'a'}, {value: 'b'}, {value: 'c'}]);
+    await cluster.call('POST /v1/queues', {queue: 'mail', topics: ['jobs'], settings: {'share.record.lock.duration.ms': '3600000'}});
+    await cluster.call('POST /v1/queues/mail/receive', {maxRecords: 1, waitMs: 20_000});
+    await open(page, 'queues');
+    await table(page, 'Work queues').getByRole('row', {name: /mail Healthy 2 1 0 0/}).waitFor();
+    await follow(page, 'mail');
+    await see(page, 'has 2 waiting, 1 running, 0 delayed and 0 dead records');
+    await see(valueOf(page, 'share.record.lock.duration.ms'), '3600000');
+    await assertAccessible(page);
+
+    const {queue, partitions} = await cluster.call('GET /v1/queues/mail/status');
+    const json = {queue: {...queue, unknownPartitions: 1}, partitions: [...partitions, {topic: 'jobs', partition: 1}]};
+    await page.route('**/v1/queues/mail/status*', route => route.fulfill({json}));
+    await page.reload();
+    await see(valueOf(page, 'Waiting'), '≥ 2');
+    await see(valueOf(page, 'Dead'), 'unknown');
+    await table(page, 'Partitions').getByRole('row', {name: /jobs\/1( unknown){7}/}).waitFor();
+    await cluster.call('DELETE /v1/queues/mail');
+    await cluster.call('DELETE /v1/topics/jobs');
+  });
+});
+
 describe('a node', () => {
   inBrowser('is drained from its screen, where the drain also ends', async page => {
     const dialog = page.getByRole('dialog', {name: 'Drain node 3'});

@@ -34,6 +34,7 @@ import io.quorate.cli.nodes.NodeVerb;
 import io.quorate.cli.nodes.RebalanceVerb;
 import io.quorate.cli.output.Terminal;
 import io.quorate.cli.output.Terminal.ReaderGoneException;
+import io.quorate.cli.queue.QueueVerb;
 import io.quorate.cli.read.GetVerb;
 import io.quorate.cli.read.ReadVerb;
 import io.quorate.cli.read.TailVerb;
@@ -131,6 +132,7 @@ final class CommandTree {
         verbs.put("bench", BenchVerb::create);
         verbs.put("topic", TopicVerb::create);
         verbs.put("group", GroupVerb::create);
+        verbs.put("queue", QueueVerb::create);
         verbs.put("transaction", TransactionVerb::create);
         verbs.put("dead-letters", DeadLettersVerb::create);
         verbs.put("cluster", context -> ClusterVerb.create(context)

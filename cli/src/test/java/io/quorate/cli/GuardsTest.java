@@ -15,9 +15,11 @@ import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.TopicOptions;
 import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.GroupPosition;
+import io.quorate.client.consumer.OffsetReset;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.server.QuorateServer;
@@ -310,6 +312,13 @@ class GuardsTest {
         assertEquals(ExitCode.OK, appended.exitCode(), appended.err());
         long groupId = created.partitions().get(0).groupId();
         client.groups().commit(name, List.of(new Checkpoint(new TopicPartition(topic, 0), groupId, 4)));
+        if (trial.contains("%-jobs")) {
+            client.queues().create(name + "-jobs", topic);
+            client.queues().reset(name + "-jobs", List.of(OffsetReset.of(topic, 0, Position.offset(4))));
+            while (!startOfQueue(name).equals("4")) {
+                Pause.millis(20);
+            }
+        }
         // A node reports a size a moment late, and the youngest record must be older than the shortest retention.
         try (ClusterProbe probe = new ClusterProbe(config())) {
             while (client.admin().findOffset(topic, 0, Instant.now().minusMillis(1)) < RECORDS
@@ -322,7 +331,7 @@ class GuardsTest {
         return name;
     }
 
-    /** All that a trial may change: the settings, replicas and records of its topics, and the offsets of its group. */
+    /** All that a trial may change: the settings, replicas and records of its topics, and the offsets of its group and queue. */
     private static List<Object> stateOf(String name) {
         List<Object> state = new ArrayList<>();
         for (TopicInfo topic : client.admin().listTopics()) {
@@ -334,7 +343,15 @@ class GuardsTest {
                         .toList());
             }
         }
+        if (client.queues().list().stream().anyMatch(queue -> queue.topics().contains(name))) {
+            state.add(startOfQueue(name));
+        }
         return state;
+    }
+
+    /** Returns "?" until the partition has learnt of the last reset. */
+    private static String startOfQueue(String name) {
+        return run(cli(), "queue describe %-jobs", name).out().split("\t", -1)[6];
     }
 
     private static void assertSays(String words, Ran ran) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.LoopbackPorts;
+import io.quorate.cli.base.Pause;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.measure.Source;
 import io.quorate.node.server.QuorateServer;
@@ -67,6 +68,36 @@ class VerbsOnOneNodeTest {
         assertEquals(4, gone.exitCode());
         assertTrue(gone.err().startsWith("error[UNKNOWN_TOPIC]"), gone.err());
         assertEquals(2, cli().run("topic", "create", "no/slash").exitCode());
+    }
+
+    @Test
+    @DisplayName("create, list, describe, explain, alter and delete queues")
+    void queues() {
+        cli().run("topic", "create", "chores", "-p", "1", "--compact");
+        cli().withInput("a\nb\n").run("append", "chores", "--key", "k");
+        assertEquals(
+                4,
+                cli().run("queue", "create", "q1", "typo", "--dead-letters", "q1-dead")
+                        .exitCode());
+
+        Ran created = cli().run("queue", "create", "q1", "chores", "--dead-letters", "q1-dead", "--lock", "2m");
+        assertEquals("created queue q1\n", created.out(), created.err());
+        assertTrue(created.err().matches("(?s)created topic q1-dead .*chores is compacted.*"), created.err());
+        while (cli().run("queue", "describe", "q1").out().contains("?")) {
+            Pause.millis(20);
+        }
+        assertTrue(cli().run("queue", "list", "--prefix", "q1").out().startsWith("q1\t2\t0\t0\t0\t"));
+        assertTrue(
+                cli().run("queue", "describe", "q1", "--settings").out().contains("lock.duration.ms\t120000\tqueue"));
+        assertTrue(cli().run("explain", "--queue", "q1").out().startsWith("queue \"q1\" has 2 waiting, 0 running"));
+
+        Ran altered = cli().run("queue", "alter", "q1", "--dead-letters", "", "--max-deliveries", "3");
+        assertTrue(altered.err().contains("dropped after 3 failures"), altered.err());
+        assertEquals(2, cli().run("queue", "alter", "q1").exitCode());
+        assertEquals(2, cli().run("queue", "alter", "q1", "--from", "1200").exitCode());
+        assertEquals("deleted queue q1\n", cli().run("queue", "delete", "q1").out());
+        assertEquals(4, cli().run("queue", "describe", "q1").exitCode());
+        assertEquals(4, cli().run("explain", "--queue", "q1").exitCode());
     }
 
     @Test

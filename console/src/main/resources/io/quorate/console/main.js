@@ -8,6 +8,7 @@ import {groups} from './screens/groups.js';
 import {hasNamespaces, home, namespaces} from './screens/namespaces.js';
 import {nodes} from './screens/nodes.js';
 import {overview} from './screens/overview.js';
+import {queues} from './screens/queues.js';
 import {records} from './screens/records.js';
 import {timeline} from './screens/timeline.js';
 import {topics} from './screens/topics.js';
@@ -20,6 +21,7 @@ const SCREENS = [
   {path: 'topics', title: 'Topics', icon: 'topics', view: topics},
   {path: 'records', title: 'Records', icon: 'records', view: records},
   {path: 'groups', title: 'Groups', icon: 'groups', view: groups},
+  {path: 'queues', title: 'Queues', icon: 'queues', view: queues},
   {path: 'namespaces', title: 'Namespaces', icon: 'namespaces', view: namespaces, exists: hasNamespaces},
   {path: 'nodes', title: 'Nodes', icon: 'nodes', view: nodes},
   {path: 'access', title: 'Access', icon: 'access', view: access},

@@ -35,6 +35,8 @@ import io.quorate.v1.ListNamespacesRequest;
 import io.quorate.v1.ListOrder;
 import io.quorate.v1.ListPartitionSummariesRequest;
 import io.quorate.v1.ListPartitionSummariesResponse;
+import io.quorate.v1.ListQueueSummariesRequest;
+import io.quorate.v1.ListQueueSummariesResponse;
 import io.quorate.v1.ListTopicSummariesRequest;
 import io.quorate.v1.ListTopicSummariesResponse;
 import io.quorate.v1.ListTransactionsRequest;
@@ -44,6 +46,7 @@ import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.PartitionSummary;
+import io.quorate.v1.QueueSummary;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.Severity;
 import io.quorate.v1.TransactionServiceGrpc;
@@ -224,8 +227,8 @@ public final class ClusterProbe implements AutoCloseable {
     }
 
     /**
-     * The findings that are not in the nodes' answers, because they take time to show: leaders that change often, and
-     * groups that are stuck. Asks the best informed of the nodes that have answered.
+     * The findings that are not in the nodes' answers, because they take time to show: leaders that change often,
+     * groups that are stuck, and queues in trouble. Asks the best informed of the nodes that have answered.
      */
     List<Finding> lastingTrouble(Collection<DescribeClusterResponse> answers, Duration patience) {
         int node = Collections.max(answers, KNOWLEDGE).getNodeId();
@@ -247,7 +250,28 @@ public final class ClusterProbe implements AutoCloseable {
                                 .setSeverity(Severity.SEVERITY_INFO)
                                 .setSentence("node " + node + " has not said whether any group is stuck")
                                 .build()));
+        queueSummaries(address, "", 1, patience).ifPresent(page -> findings.addAll(page.getFindingsList()));
         return findings;
+    }
+
+    /** The first page of the queues' names with this prefix; none if no node answers. */
+    public List<String> queues(Collection<String> addresses, String prefix, Duration patience) {
+        return queueSummaries(addresses, prefix, LARGEST_PAGE, patience).stream()
+                .flatMap(page -> page.getQueuesList().stream())
+                .map(QueueSummary::getName)
+                .toList();
+    }
+
+    private Optional<ListQueueSummariesResponse> queueSummaries(
+            Collection<String> addresses, String prefix, int limit, Duration patience) {
+        return askAny(
+                addresses,
+                patience,
+                InspectionServiceGrpc.getListQueueSummariesMethod(),
+                ListQueueSummariesRequest.newBuilder()
+                        .setPrefix(prefix)
+                        .setLimit(limit)
+                        .build());
     }
 
     /** The lag of a consumer group, from the first node that answers; without partitions if no node does. */

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
         name = "names",
         hidden = true,
         header =
-                "Print the topics, partitions, nodes, groups, transactions, namespaces, users or contexts that begin with a text.")
+                "Print the topics, partitions, nodes, groups, queues, transactions, namespaces, users or contexts that begin with a text.")
 public final class NamesVerb extends ClientVerb {
     /** The time limit if nodes hang. On a busy machine even the first call of a JVM takes more than a second. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -35,6 +35,7 @@ public final class NamesVerb extends ClientVerb {
         PARTITION,
         NODE,
         GROUP,
+        QUEUE,
         TRANSACTION,
         NAMESPACE,
         ISSUER,
@@ -85,6 +86,9 @@ public final class NamesVerb extends ClientVerb {
         }
         if (kind == Kind.GROUP) {
             return harmless(probe.groups(bootstrap().addresses(), PATIENCE));
+        }
+        if (kind == Kind.QUEUE) {
+            return harmless(probe.queues(bootstrap().addresses(), typed, PATIENCE));
         }
         if (kind == Kind.TRANSACTION) {
             return harmless(probe.transactions(bootstrap().addresses(), PATIENCE));

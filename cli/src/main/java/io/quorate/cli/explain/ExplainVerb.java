@@ -9,6 +9,7 @@ import io.quorate.cli.bundle.Bundle;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.cluster.SecurityWarnings;
 import io.quorate.cli.data.PartitionTarget;
+import io.quorate.cli.nodes.ClusterCalls;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextOutput;
 import io.quorate.client.QuorateClient;
@@ -21,10 +22,13 @@ import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.diagnosis.Explanation;
 import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
+import io.quorate.node.cluster.inspection.DiagnosisCodec;
 import io.quorate.node.server.features.Plugins;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.ExplainRequest;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
+import io.quorate.v1.ListQueueSummariesRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,10 +46,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "explain",
-        header = "Explain why a topic is not served, a replica lags, a group stalls, or a user is refused.",
+        header = "Explain why a topic is not served, a replica lags, a group or queue stalls, or a user is refused.",
         description = {
             "Asks every node for its view and its recent events. Prints each problem with its evidence and its remedy.",
-            "Exit code 0 if there is no problem, 3 if there is one, 4 if there is no such topic or group, 6 if no node answers.",
+            "Exit code 0 if there is no problem, 3 if there is one, 4 if there is no such topic, group or queue, 6 if no node answers.",
             "Exit code 7 if the cluster refuses this command itself."
         })
 public final class ExplainVerb extends ClientVerb {
@@ -62,6 +66,9 @@ public final class ExplainVerb extends ClientVerb {
             paramLabel = "GROUP",
             description = "The consumer group to explain, instead of a topic.")
     private @Nullable String group;
+
+    @Option(names = "--queue", paramLabel = "QUEUE", description = "The queue to explain, instead of a topic.")
+    private @Nullable String queue;
 
     @Option(
             names = "--as",
@@ -101,6 +108,11 @@ public final class ExplainVerb extends ClientVerb {
     @Override
     public Integer call() {
         boolean aboutRights = user != null || operation != null;
+        if (queue != null && (queue.isEmpty() || target != null || group != null || kafka || bundleFile != null)) {
+            throw CliException.usage(
+                    "--queue needs a name, and goes without a topic, --group, --kafka and --from",
+                    "for example quorate explain --queue mail");
+        }
         if (bundleFile != null && (kafka || aboutRights)) {
             throw CliException.usage(
                     "--kafka, --as and --operation need a running cluster", "leave out --from to ask one");
@@ -108,10 +120,10 @@ public final class ExplainVerb extends ClientVerb {
         if (kafka && (target != null || group != null || aboutRights)) {
             throw CliException.usage("--kafka explains the whole cluster", "use quorate explain --kafka by itself");
         }
-        boolean needsName = !aboutRights && !kafka && bundleFile == null;
+        boolean needsName = !aboutRights && !kafka && bundleFile == null && queue == null;
         if (target != null && group != null || target == null && group == null && needsName) {
             throw CliException.usage(
-                    "name either a topic or a group",
+                    "name either a topic, a group or a queue",
                     "for example quorate explain orders, or quorate explain --group billing");
         }
         if (bundleFile != null) {
@@ -130,11 +142,28 @@ public final class ExplainVerb extends ClientVerb {
         if (target != null) {
             return Resource.topic(PartitionTarget.parseWithoutOffset(target).topic());
         }
+        if (queue != null) {
+            return Resource.group(queue);
+        }
         return group != null ? Resource.group(group) : Resource.CLUSTER;
     }
 
     private List<Explanation> diagnose() {
         String name = resource().name();
+        if (queue != null) {
+            ExplainRequest request = ExplainRequest.newBuilder().setQueue(name).build();
+            try (ClusterCalls calls =
+                    new ClusterCalls(clientConfig(), bootstrap().addresses(), timeout())) {
+                // An older node refuses this call. It would ignore the queue in the next one, and explain the cluster.
+                calls.inspect(service -> service.listQueueSummaries(ListQueueSummariesRequest.newBuilder()
+                        .setPrefix(name)
+                        .setLimit(1)
+                        .build()));
+                return calls.inspect(service -> service.explain(request)).getExplanationsList().stream()
+                        .map(DiagnosisCodec::fromProto)
+                        .toList();
+            }
+        }
         Evidence evidence = evidence();
         Explanation addresses = KafkaDiagnosis.of(evidence.cluster(), PortProbe::failuresOf);
         if (kafka) {
@@ -204,7 +233,7 @@ public final class ExplainVerb extends ClientVerb {
             Resource subject = resource();
             terminal()
                     .println(Json.write(Json.object(
-                            subject.kind().toString(),
+                            queue != null ? "queue" : subject.kind().toString(),
                             subject.name(),
                             "explanations",
                             json(explanations),

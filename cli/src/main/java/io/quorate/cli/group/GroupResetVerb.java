@@ -2,27 +2,21 @@
 package io.quorate.cli.group;
 
 import io.quorate.cli.base.CliContext;
-import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
-import io.quorate.cli.data.PartitionTarget;
-import io.quorate.cli.data.StartingPoint;
+import io.quorate.cli.data.ResetTargets;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TableOutput;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
-import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.Groups;
 import io.quorate.client.consumer.OffsetReset;
 import io.quorate.client.consumer.TopicPartition;
-import java.time.Instant;
-import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -67,15 +61,9 @@ final class GroupResetVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        List<PartitionTarget> named =
-                targets.stream().map(PartitionTarget::parse).toList();
-        Optional<Position> common = commonPosition(named);
+        ResetTargets wanted = ResetTargets.parse(targets, to, terminal());
         try (QuorateClient client = dryRun ? connect() : connectToDestroy()) {
-            List<OffsetReset> resets = named.isEmpty()
-                    ? List.of(OffsetReset.all(common.orElseThrow()))
-                    : named.stream()
-                            .map(target -> resetOf(client, target, common))
-                            .toList();
+            List<OffsetReset> resets = wanted.resets(client);
             Map<TopicPartition, Long> before = committed(client.groups());
             // A group without offsets has none to lose.
             if (!dryRun && !before.isEmpty()) {
@@ -94,35 +82,6 @@ final class GroupResetVerb extends ClientVerb {
             terminal().error("dry run: nothing was changed");
         }
         return ExitCode.OK;
-    }
-
-    /** The position that {@code --to} names; empty if each argument has its own offset. */
-    private Optional<Position> commonPosition(List<PartitionTarget> named) {
-        if (to == null) {
-            if (named.isEmpty()
-                    || named.stream().anyMatch(target -> target.offset().isEmpty())) {
-                throw CliException.usage(
-                        "the new position is missing", "for example --to start, --to 15m, or orders/3@1200");
-            }
-            return Optional.empty();
-        }
-        if (named.stream().anyMatch(target -> target.offset().isPresent())) {
-            throw CliException.usage("both an argument and --to name the new position", "name it once");
-        }
-        StartingPoint point = StartingPoint.parse("--to", to, Instant.now(), ZoneId.systemDefault());
-        point.remark().ifPresent(terminal()::error);
-        if (named.isEmpty() && point.position() instanceof Position.Offset) {
-            throw CliException.usage("each partition has its own offsets", "name a partition, for example orders/3");
-        }
-        return Optional.of(point.position());
-    }
-
-    private static OffsetReset resetOf(QuorateClient client, PartitionTarget target, Optional<Position> common) {
-        Position position =
-                common.orElseGet(() -> Position.offset(target.offset().orElseThrow()));
-        return position instanceof Position.Offset
-                ? OffsetReset.of(target.topic(), target.onlyPartition(client), position)
-                : new OffsetReset(Optional.of(target.topic()), target.partition(), position);
     }
 
     private Map<TopicPartition, Long> committed(Groups groups) {

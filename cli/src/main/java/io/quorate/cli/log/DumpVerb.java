@@ -38,7 +38,9 @@ final class DumpVerb extends AbstractLogVerb {
             description = "Maximum number of entries.")
     private @Nullable Long limit;
 
-    @Option(names = "--records", description = "Read and verify payloads, and show the records of batches.")
+    @Option(
+            names = "--records",
+            description = "Read and verify payloads, and show the records of batches and the commands of queues.")
     private boolean records;
 
     DumpVerb(CliContext context) {

@@ -59,6 +59,11 @@ final class EntryPrinter implements EntryVisitor {
         }
         if (records && entry.typeCode() == EntryType.RECORDS.code()) {
             entry.payload().ifPresent(payload -> printRecords(entry.index(), entry.baseOffset(), 0, payload));
+        } else if (records && entry.typeCode() == EntryType.COMMAND.code()) {
+            entry.payload().stream()
+                    .flatMap(payload -> QueueEntries.describe(entry, payload).stream())
+                    .forEach(line ->
+                            terminal.println(format == OutputFormat.JSON ? Json.write(line) : QueueEntries.text(line)));
         }
         return ++printed < limit;
     }

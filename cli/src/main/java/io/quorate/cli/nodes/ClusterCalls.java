@@ -36,7 +36,7 @@ import java.util.function.Function;
  * Calls the cluster through any one node, while nodes come and go. That node passes a request on to the metadata
  * leader, so one address is enough. Not thread-safe.
  */
-final class ClusterCalls implements AutoCloseable {
+public final class ClusterCalls implements AutoCloseable {
     private static final long RETRY_MILLIS = 50;
 
     /** A node that knows no leader is asked for about a second, since the others may be out of reach from here. */
@@ -50,7 +50,7 @@ final class ClusterCalls implements AutoCloseable {
     private int chosen;
 
     /** @param timeout for one call with all its attempts */
-    ClusterCalls(ClientConfig config, List<String> bootstrap, Duration timeout) {
+    public ClusterCalls(ClientConfig config, List<String> bootstrap, Duration timeout) {
         this.channels = new DirectChannels(config);
         this.addresses = new ArrayList<>(bootstrap);
         this.timeout = timeout;
@@ -92,9 +92,12 @@ final class ClusterCalls implements AutoCloseable {
                 .setNodeId(node)
                 .setAcceptDowntime(acceptDowntime)
                 .build();
-        return call(channel -> InspectionServiceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(attemptNanos(), TimeUnit.NANOSECONDS)
-                .checkStop(request));
+        return inspect(service -> service.checkStop(request));
+    }
+
+    public <T> T inspect(Function<InspectionServiceGrpc.InspectionServiceBlockingStub, T> request) {
+        return call(channel -> request.apply(InspectionServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(attemptNanos(), TimeUnit.NANOSECONDS)));
     }
 
     /** The change takes effect once, however many attempts it needs. */

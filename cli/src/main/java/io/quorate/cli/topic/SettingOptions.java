@@ -5,12 +5,12 @@ import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Durations;
 import io.quorate.cli.base.LongSizes;
 import io.quorate.cli.base.Sizes;
+import io.quorate.cli.data.Assignments;
 import io.quorate.cli.output.Terminal;
 import io.quorate.client.TopicOptions;
 import io.quorate.node.api.TopicSetting;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -96,12 +96,12 @@ final class SettingOptions {
                 maxBatchBytes == null ? OptionalInt.empty() : OptionalInt.of(maxBatchBytes),
                 Optional.ofNullable(retention),
                 retentionBytes == null ? OptionalLong.empty() : OptionalLong.of(retentionBytes.bytes()),
-                byName());
+                Assignments.byName(assignments));
     }
 
     /** Returns the options with the two settings that make a topic compacted. */
     TopicOptions compacted() {
-        Map<String, String> byName = byName();
+        Map<String, String> byName = Assignments.byName(assignments);
         boolean hasRetention = (retention != null && !retention.isZero())
                 || (retentionBytes != null && retentionBytes.bytes() > 0)
                 || byName.containsKey(TopicSetting.RETENTION_QUEUES.name())
@@ -116,20 +116,5 @@ final class SettingOptions {
                     "leave out --compact or the --set");
         }
         return options().withSettings(byName);
-    }
-
-    private Map<String, String> byName() {
-        Map<String, String> byName = new LinkedHashMap<>();
-        for (String assignment : assignments) {
-            String[] parts = assignment.split("=", 2);
-            if (parts.length < 2) {
-                throw CliException.usage(
-                        "--set " + assignment + " has no value", "write NAME=VALUE, or NAME= to restore the default");
-            }
-            if (byName.put(parts[0], parts[1]) != null) {
-                throw CliException.usage("--set names " + parts[0] + " twice", "give each setting once");
-            }
-        }
-        return byName;
     }
 }

@@ -5,7 +5,7 @@ const HARMLESS = [
   'acl add', 'acl check', 'acl list', 'cluster status', 'dev heal', 'dev restart', 'dev resume', 'events', 'explain', 'group describe',
   'log dump', 'log inspect', 'log verify', 'node add', 'node can-stop', 'node drain', 'node list', 'node undrain', 'read', 'rebalance',
   'recover --help', 'recover inspect', 'security status', 'support bundle', 'topic create', 'topic describe', 'topic list',
-  'transaction describe',
+  'transaction describe', 'queue list',
 ];
 
 /** The others stay in their sentence, which says what they cost. @param {string} remedy with its commands between backticks */
@@ -28,6 +28,10 @@ const SECTIONS = {
   'docs/guides/troubleshooting.md#a-clock-is-wrong': ['clock-differs', 'clocks-leapt'],
   'docs/guides/troubleshooting.md#an-upgrade-is-unfinished': ['upgrade-waits', 'builds-differ', 'release-too-old'],
   'docs/guides/troubleshooting.md#a-consumer-group-falls-behind': ['groups-stuck', 'no-members', 'member-silent', 'member-idle', 'member-not-committing'],
+  'docs/guides/troubleshooting.md#a-queue-stands-still': [
+    'queues-need-attention', 'queue-not-measured', 'no-workers', 'workers-behind', 'locks-at-limit', 'queue-room-full', 'record-keeps-failing',
+    'dead-letters-refused', 'retention-near', 'records-lost',
+  ],
   'docs/guides/troubleshooting.md#a-compacted-topic-does-not-shrink': ['compaction-off', 'compaction-waits', 'records-not-compactable'],
   'docs/guides/troubleshooting.md#a-transaction-holds-readers-back': ['transaction-open'],
   'docs/guides/troubleshooting.md#the-backup-is-late': ['archive-late', 'archive-trouble', 'archive-not-set', 'archive-fills-disks'],

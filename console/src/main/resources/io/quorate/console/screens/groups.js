@@ -5,12 +5,10 @@ import {html, nothing} from '../core/html.js';
 import {query} from '../core/query.js';
 import {link, param} from '../core/router.js';
 import {nameFilter, noMatch, wantedNames} from '../ui/names.js';
-import {heading, none, notice, panel, tag, topicLink} from '../ui/parts.js';
+import {heading, none, notice, panel, tag, topicLink, topicLinks} from '../ui/parts.js';
 import {loaded, noneYet} from '../ui/states.js';
 import {pager, table} from '../ui/table.js';
 import {groupHealth, groupScreen, groupState, unknown} from './group.js';
-
-const SHOWN_TOPICS = 3;
 
 /** @param {string[]} rest */
 export function groups([name]) {
@@ -42,8 +40,6 @@ export const groupTable = (summaries, sortedBy) => table({
     {title: 'Members', kind: 'number', cell: group => count(group.members)},
     {title: 'Lag', sort: 'lag', kind: 'number', cell: ({lag}) => (lag === undefined ? unknown : count(lag))},
     {title: 'Behind by', kind: 'number', cell: ({lag, lagMs}) => (lagMs === undefined ? unknown : lag === '0' ? none : duration(lagMs))},
-    {title: 'Topics', cell: ({topics}) => (topics.length === 0 ? none : html`<div class="row">
-      ${topics.slice(0, SHOWN_TOPICS).map(topicLink)}
-      ${topics.length > SHOWN_TOPICS ? html`<span class="muted">and ${topics.length - SHOWN_TOPICS} more</span>` : nothing}</div>`)},
+    {title: 'Topics', cell: ({topics}) => topicLinks(topics)},
   ],
 });

@@ -29,18 +29,18 @@ const SERIES = [
 const SEVERITIES = ['SEVERITY_OUTAGE', 'SEVERITY_WARNING', 'SEVERITY_INFO'];
 
 /** The findings that leave a cluster healthy, although its users feel them. */
-const LASTING = ['leaders-change-often', 'groups-stuck', 'coordinator-unavailable'];
+const LASTING = ['leaders-change-often', 'groups-stuck', 'coordinator-unavailable', 'queues-need-attention'];
 
 export function overview() {
   if (!mayInspect()) {
-    return html`${heading('Overview')}${mayInspect() === false ? html`${findingsPanel(stuckGroups())}${busiestTopics()}` : nothing}<div class="panel">${needs({operation: 'describe'}, () => '')}</div>`;
+    return html`${heading('Overview')}${mayInspect() === false ? html`${findingsPanel([...stuckGroups(), ...unwellQueues()])}${busiestTopics()}` : nothing}<div class="panel">${needs({operation: 'describe'}, () => '')}</div>`;
   }
   const source = clusterStatus();
   const cluster = source.data;
   if (!cluster) {
     return html`${heading('Overview')}<div class="panel">${loaded(source, () => '')}</div>`;
   }
-  const all = [...cluster.findings, ...stuckGroups()].toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
+  const all = [...cluster.findings, ...stuckGroups(), ...unwellQueues()].toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
   return html`
     ${verdict(cluster, all, source.error ? Date.now() - (source.receivedAt ?? 0) : 0)}
     ${findingsPanel(all)}
@@ -52,6 +52,8 @@ export function overview() {
 
 /** @param {import('../ui/health.js').Finding[]} all */
 const findingsPanel = all => (all.length > 0 ? panel('Findings', findings(all), {note: 'The worst first'}) : nothing);
+
+const unwellQueues = () => query('GET /v1/summaries/queues', {limit: 1}).data?.findings ?? [];
 
 /** The findings about the groups that the user may describe. @returns {import('../ui/health.js').Finding[]} */
 function stuckGroups() {

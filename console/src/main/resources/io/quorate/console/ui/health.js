@@ -106,6 +106,7 @@ export const findings = all => html`
           ${finding.evidence.length > 0 ? html`<ul class="evidence">${finding.evidence.map(fact => html`<li>${fact}</li>`)}</ul>` : nothing}
           ${finding.remedy ? remedy(finding) : nothing}
           ${finding.groups ? html`<div class="leads">${finding.groups.map(name => html`<a href=${link(['groups', name])}>${name}</a>`)}<a href=${link(['groups'])}>All groups</a></div>` : nothing}
+          ${finding.cause === 'queues-need-attention' ? html`<div class="leads"><a href=${link(['queues'])}>All queues</a></div>` : nothing}
           ${finding.nodeId || finding.partitions.length > 0 || finding.cause === 'leaders-change-often' ? html`
             <div class="leads">
               ${finding.nodeId ? html`<a href=${link(['nodes', finding.nodeId])}>node ${finding.nodeId}</a>` : nothing}

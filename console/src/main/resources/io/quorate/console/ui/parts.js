@@ -4,6 +4,7 @@ import {html, nothing, verbatim} from '../core/html.js';
 import {link, linkWith, param, setParams} from '../core/router.js';
 import {icon} from './icons.js';
 
+const SHOWN_TOPICS = 3;
 const TOAST_MS = 6_000;
 /** A long text stays until it can have been read. */
 const MS_PER_CHARACTER = 80;
@@ -86,6 +87,11 @@ export function copyButton(text, label) {
 
 /** @param {string} topic */
 export const topicLink = topic => html`<a href=${link(['topics', topic])}>${topic}</a>`;
+
+/** The first few of a list. @param {string[]} topics */
+export const topicLinks = topics => (topics.length === 0 ? none : html`<div class="row">
+  ${topics.slice(0, SHOWN_TOPICS).map(topicLink)}
+  ${topics.length > SHOWN_TOPICS ? html`<span class="muted">and ${topics.length - SHOWN_TOPICS} more</span>` : nothing}</div>`);
 
 /** @param {string} topic @param {number} partition */
 export const partitionLink = (topic, partition) => html`<a href=${link(['topics', topic, partition])}>${topic}/${partition}</a>`;

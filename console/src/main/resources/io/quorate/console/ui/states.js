@@ -23,7 +23,7 @@ export const busy = () => html`<div class="busy" role="img" aria-label="Loading"
 /** @param {string} title @param {View} [text] @param {string} [fill] the command that fills this place */
 export const empty = (title, text, fill) => state('empty', 'idle', title, text, fill);
 
-/** A list leaves out what the user may not describe, so an empty one may hide something. @param {'topic' | 'group'} noun @param {string} text @param {string} fill */
+/** A list leaves out what the user may not describe, so an empty one may hide something. @param {'topic' | 'group' | 'queue'} noun @param {string} text @param {string} fill */
 export const noneYet = (noun, text, fill) => (session.me?.mode === 'SECURITY_MODE_ON' && !session.me.user?.administrator
   ? empty(`No ${noun}s that you may see`, `This list has only the ${noun}s on which you have the right describe.`)
   : empty(`No ${noun}s yet`, text, fill));

@@ -5,9 +5,11 @@ import io.quorate.node.cluster.diagnosis.Explanation;
 import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.v1.Health;
 import io.quorate.v1.Severity;
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
-/** Converts findings and explanations to {@code quorate.v1} messages. */
+/** Converts findings and explanations to and from {@code quorate.v1} messages. */
 public final class DiagnosisCodec {
     private DiagnosisCodec() {}
 
@@ -31,6 +33,26 @@ public final class DiagnosisCodec {
                 .forEach(finding -> message.addFindings(
                         withEvidence ? toProto(finding) : toProto(finding).clearEvidence()));
         return message.build();
+    }
+
+    /** A cause that only a newer release knows becomes {@code NODE_WARNING}. */
+    public static Explanation fromProto(io.quorate.v1.Explanation message) {
+        List<Finding> findings = message.getFindingsList().stream()
+                .map(finding -> new Finding(
+                        Stream.of(Finding.Cause.values())
+                                .filter(cause -> nameOf(cause).equals(finding.getCause()))
+                                .findFirst()
+                                .orElse(Finding.Cause.NODE_WARNING),
+                        switch (finding.getSeverity()) {
+                            case SEVERITY_INFO -> Finding.Severity.INFO;
+                            case SEVERITY_OUTAGE -> Finding.Severity.OUTAGE;
+                            default -> Finding.Severity.WARNING;
+                        },
+                        finding.getSentence(),
+                        finding.getEvidenceList(),
+                        finding.getRemedy()))
+                .toList();
+        return new Explanation(message.getSubject(), message.getSentence(), findings, message.getHistoryList());
     }
 
     public static String nameOf(Finding.Cause cause) {

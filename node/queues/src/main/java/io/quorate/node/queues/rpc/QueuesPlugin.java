@@ -2,8 +2,12 @@
 package io.quorate.node.queues.rpc;
 
 import io.grpc.BindableService;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.OwnView;
+import io.quorate.node.cluster.inspection.Inspector;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.cluster.service.NodeService;
+import io.quorate.node.cluster.service.Services;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.protocol.call.Calls;
 import io.quorate.node.protocol.call.Route;
@@ -13,6 +17,8 @@ import io.quorate.node.queues.admin.QueueLimits;
 import io.quorate.node.queues.api.QueueActions;
 import io.quorate.node.queues.letters.DeadLetterSender;
 import io.quorate.node.queues.share.ShareGroups;
+import io.quorate.node.queues.status.QueueDetails;
+import io.quorate.node.queues.status.QueueReporter;
 import io.quorate.node.queues.work.QueueWork;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.AlterQueueRequest;
@@ -20,7 +26,9 @@ import io.quorate.v1.QueueServiceGrpc;
 import io.quorate.v1.ReceiveRequest;
 import io.quorate.v1.ResetQueueRequest;
 import io.quorate.v1.ResetTarget;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Plugs work queues into a server. */
@@ -33,7 +41,9 @@ public record QueuesPlugin(QueueLimits limits) implements Plugin {
         QueueAdmin admin = new QueueAdmin(node, limits);
         node.services().add(admin);
         node.services().add(new ShareGroups(node, admin));
-        node.services().add(new DeadLetterSender(node));
+        DeadLetterSender letters = new DeadLetterSender(node);
+        node.services().add(letters);
+        node.services().add(new QueueReporter(node, limits.maxRows(), letters::whyStuck));
         return new QueueWork(node);
     }
 
@@ -81,6 +91,18 @@ public record QueuesPlugin(QueueLimits limits) implements Plugin {
     private static Action toReset(ResetQueueRequest request) {
         return QueueActions.reset(
                 request.getQueue(), request.getTargetsList().stream().map(ResetTarget::getTopic), request.getDryRun());
+    }
+
+    @Override
+    public void addInspection(Inspector inspector) {
+        inspector.showQueuesWith(new QueueDetails(inspector));
+    }
+
+    @Override
+    public Supplier<List<MetricSnapshot>> metrics(OwnView view, Services services) {
+        return services.find(QueueReporter.class)
+                .map(reporter -> reporter.metrics(view))
+                .orElse(List::of);
     }
 
     @Override

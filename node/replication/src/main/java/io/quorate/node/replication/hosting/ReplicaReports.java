@@ -9,6 +9,7 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.RaftFacts;
 import io.quorate.node.replication.partition.GenerationLookup;
 import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.node.replication.partition.Retention;
 import io.quorate.node.replication.partition.TimeLookup;
 import io.quorate.node.replication.queue.QueueFigures;
 import io.quorate.node.replication.replica.ReadBarrier;
@@ -102,6 +103,18 @@ public final class ReplicaReports {
         return running(groupId)
                 .filter(hosted -> !hosted.replica().isBeingReplaced())
                 .map(HostedReplica::chargedBytes);
+    }
+
+    /** See {@link Retention#bytesFrom}. 0 unless the replica runs, and its log is readable. */
+    public long bytesFrom(long groupId, long offset) {
+        return running(groupId)
+                .map(HostedReplica::replica)
+                .filter(replica -> !replica.isBeingReplaced())
+                .map(replica -> Retention.bytesFrom(
+                        Retention.withPacks(
+                                replica.base().manifest(), replica.store().segments(), offset),
+                        offset))
+                .orElse(0L);
     }
 
     /** Empty unless the replica is open, and is compacted or has been. */

@@ -109,6 +109,19 @@ public record Retention(long millis, long bytes) {
         return newest;
     }
 
+    /** Estimates the bytes from an offset to the end of the log. The records of one segment count as equally large. */
+    public static long bytesFrom(List<SegmentInfo> segments, long offset) {
+        double bytes = 0;
+        for (SegmentInfo segment : segments) {
+            if (segment.nextOffset() > offset) {
+                double records = (double) (segment.nextOffset() - segment.baseOffset());
+                bytes += segment.bytes()
+                        * (segment.baseOffset() >= offset ? 1 : (segment.nextOffset() - offset) / records);
+            }
+        }
+        return Math.round(bytes);
+    }
+
     /** The packs above the low-water mark as if they were sealed segments, and then the segments above the floor. */
     public static List<SegmentInfo> withPacks(Manifest manifest, List<SegmentInfo> segments, long lowWatermark) {
         List<SegmentInfo> all = new ArrayList<>();

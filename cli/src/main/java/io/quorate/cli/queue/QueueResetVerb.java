@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.queue;
+
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.Confirmation;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.data.ResetTargets;
+import io.quorate.cli.output.Json;
+import io.quorate.cli.output.Table;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.consumer.OffsetReset;
+import io.quorate.client.consumer.TopicPartition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "reset",
+        header = "Start a queue anew at another place, forwards or back.",
+        description = "All records from there on are delivered, even finished ones. Running records lose their locks.")
+final class QueueResetVerb extends AbstractQueueVerb {
+    @Parameters(
+            index = "1..*",
+            arity = "0..*",
+            paramLabel = "TOPIC[/PARTITION][@OFFSET]",
+            description = "Default: all topics of the queue.")
+    private List<String> targets = List.of();
+
+    @Option(
+            names = "--to",
+            paramLabel = "start|end|OFFSET|TIME|AGO",
+            description = "Where the queue goes on, as in read --from.")
+    private @Nullable String to;
+
+    @Option(names = "--dry-run", description = "Only show the new offsets, and their effect.")
+    private boolean dryRun;
+
+    @Mixin
+    private final Confirmation confirmation = new Confirmation();
+
+    QueueResetVerb(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    public Integer call() {
+        ResetTargets wanted = ResetTargets.parse(targets, to, terminal());
+        try (QuorateClient client = dryRun ? connect() : connectToDestroy()) {
+            List<OffsetReset> resets = wanted.resets(client);
+            Map<TopicPartition, Long> planned = client.queues().previewReset(name, resets);
+            List<String> price = new QueuePrice(status()).ofReset(planned);
+            if (dryRun) {
+                price.forEach(terminal()::error);
+                terminal().error("dry run: nothing was changed");
+                print(planned);
+            } else {
+                confirmation.require(terminal(), price);
+                print(client.queues().reset(name, resets));
+            }
+        }
+        return ExitCode.OK;
+    }
+
+    private void print(Map<TopicPartition, Long> starts) {
+        Table table = new Table("PARTITION", ">START");
+        List<Object> rows = new ArrayList<>();
+        starts.forEach((at, offset) -> {
+            table.row(at.topic() + "/" + at.partition(), offset);
+            rows.add(Json.object("topic", at.topic(), "partition", at.partition(), "offset", offset));
+        });
+        output.print(terminal(), table, Json.object("name", name, "dryRun", dryRun, "partitions", rows));
+    }
+}
