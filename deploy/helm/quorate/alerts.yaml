@@ -198,6 +198,18 @@ groups:
           summary: The consumer group {{ $labels.group }} of {{ $labels.job }} falls further and further behind.
           runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-consumer-group-falls-behind
           console: /console/#/groups
+      # Raise the first threshold for a queue that is worked off only now and then.
+      - alert: QuorateQueueFallsBehind
+        expr: >-
+          max by (job, queue) (quorate_queue_longest_wait_seconds) > 900
+          or max by (job, queue) (quorate_queue_retention_used_ratio) >= 0.8
+          or max by (job, queue) (quorate_queue_last_loss_timestamp_seconds > 0) > time() - 3600
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Records of the queue {{ $labels.queue }} of {{ $labels.job }} wait for over 15 minutes, near their retention, or were deleted unfinished.
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-queue-stands-still
+          console: /console/#/queues
       - alert: QuorateGroupsNearLimit
         expr: max by (job, limit) (quorate_group_limit_used_ratio) >= 0.8
         for: 5m
