@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.OptionSpec;
 /**
  * Decides where {@code @FILE} stands for the arguments in that file: only in the place of a verb or an option. Picocli
  * would read it everywhere, also in the place of a key or a name. Scripts write a name's leading {@code @} twice, so
- * {@code @@} stands for one, except in the key of a look-up or a tombstone.
+ * {@code @@} stands for one, except in the key of a look-up or a tombstone, and in the arguments of a worker's program.
  */
 final class ArgumentFiles {
     private ArgumentFiles() {}
@@ -27,7 +27,8 @@ final class ArgumentFiles {
         for (String word : arguments) {
             boolean isText = restIsText || isValue || takesText(verb, position) || PartitionTarget.isInternal(word);
             boolean isKey = isValue ? before.equals("--tombstone") : verb.name().equals("get");
-            boolean isDoubled = word.startsWith("@@") && !isKey;
+            boolean isOfProgram = verb.name().equals("work") && position > 0;
+            boolean isDoubled = word.startsWith("@@") && !isKey && !isOfProgram;
             escaped.add(isText && word.startsWith("@") && !isDoubled ? "@" + word : word);
             before = word;
             if (!isValue && !word.startsWith("-")) {

@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.StopSignal;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextOutput;
 import io.quorate.cli.output.TypedCommand;
@@ -52,7 +53,7 @@ import picocli.CommandLine.Parameters;
         header = "Append dead letters to the partitions from which they came.",
         description = {
             "The group dead-letters.TOPIC notes which letters were sent back, so the next run sends only new ones.",
-            "Every group that reads the origin gets each record again, as a new one with the header "
+            "Every group and queue that reads the origin gets each record again, as a new one with the header "
                     + DeadLetter.RESENT_FOR + ".",
             "To skip letters or send them again, move the group dead-letters.TOPIC with group reset. A letter can"
                     + " be sent twice after a crash. The origin comes from a letter's headers, so check them with list if"
@@ -100,30 +101,10 @@ final class DeadLettersResendVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        CountDownLatch ended = new CountDownLatch(1);
-        Thread atSignal = new Thread(() -> onSignal(ended), "quorate-resend-stop");
-        Runtime.getRuntime().addShutdownHook(atSignal);
-        try {
+        StopSignal stop = new StopSignal(() -> signalled = true, timeout(), () -> terminal()
+                .error("the cluster has not answered in time; the next run may send the last letters again"));
+        try (stop) {
             return resendAndReport();
-        } finally {
-            ended.countDown();
-            try {
-                Runtime.getRuntime().removeShutdownHook(atSignal);
-            } catch (IllegalStateException shuttingDown) {
-                // The hook runs, and has been waiting for this.
-            }
-        }
-    }
-
-    /** Lets the command commit and report the letters under way. The process ends when this method returns. */
-    private void onSignal(CountDownLatch ended) {
-        signalled = true;
-        try {
-            if (!ended.await(timeout().toMillis(), TimeUnit.MILLISECONDS)) {
-                terminal().error("the cluster has not answered in time; the next run may send the last letters again");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

@@ -13,6 +13,8 @@ import io.quorate.node.protocol.schemas.Encoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -88,6 +90,12 @@ public final class InputOptions {
             paramLabel = "NAME=VALUE",
             description = "A header for all records. May be repeated.")
     private List<String> headers = List.of();
+
+    @Option(
+            names = "--delay",
+            paramLabel = "DURATION",
+            description = "Queues deliver each record only this long after it is sent. Readers get it at once.")
+    private @Nullable Duration delay;
 
     @Option(
             names = "--encoding",
@@ -283,10 +291,10 @@ public final class InputOptions {
     /** Adds the key and the headers that all records get. */
     @SuppressWarnings("NullAway") // the class file of LogRecord does not say that a value may be null
     public InputRecord complete(InputRecord read) {
-        if (key == null && fixedHeaders.isEmpty()) {
+        if (key == null && fixedHeaders.isEmpty() && delay == null) {
             return read;
         }
-        LogRecord record = read.record();
+        LogRecord record = delay == null ? read.record() : read.record().withNotBefore(Instant.now().plus(delay));
         return new InputRecord(
                 new LogRecord(
                         fixedKey == null ? record.key() : Optional.of(fixedKey),
