@@ -17,6 +17,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.ReceivedRecord;
 import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.ConsumerConfig;
@@ -68,6 +69,9 @@ final class DeadLettersResendVerb extends ClientVerb {
     /** Three times the session of a command that was killed. */
     private static final Duration OTHERS_LIMIT =
             ConsumerConfig.DEFAULT.sessionTimeout().multipliedBy(3);
+
+    /** How far the leaders of two partitions may disagree about the cluster's time. */
+    private static final long CLOCK_SKEW_MILLIS = 1_000;
 
     private record Sent(ConsumedRecord letter, TopicPartition to, CompletableFuture<AppendResult> result) {}
 
@@ -212,7 +216,7 @@ final class DeadLettersResendVerb extends ClientVerb {
     private void send(QuorateClient client, Backlog backlog, ConsumedRecord record) {
         Optional<DeadLetter> letter = DeadLetter.from(record.received());
         Sent first = underWay.peek();
-        if (first != null && !letter.map(DeadLetter::origin).equals(Optional.of(first.to()))) {
+        if (first != null && !letter.filter(DeadLetter::hasOriginal).map(DeadLetter::origin).equals(Optional.of(first.to()))) {
             awaitSent(backlog);
         }
         if (letter.isEmpty()) {
@@ -229,10 +233,29 @@ final class DeadLettersResendVerb extends ClientVerb {
                             ProducerConfig.DEFAULT
                                     .withPartition(origin.partition())
                                     .withStopAtFailure(true)));
-            underWay.add(new Sent(record, to, producer.send(letter.get().toResend())));
+            DeadLetter whole = letter.get().hasOriginal() ? letter.get() : withOriginal(client, backlog, record, letter.get());
+            underWay.add(new Sent(record, to, producer.send(whole.toResend())));
         } catch (QuorateException e) {
             throw refused(backlog, record, e);
         }
+    }
+
+    private DeadLetter withOriginal(QuorateClient client, Backlog backlog, ConsumedRecord record, DeadLetter letter) {
+        ReaderConfig one = ReaderConfig.fromStart().withPosition(Position.offset(letter.offset())).withUntilOffset(letter.offset() + 1);
+        try (Reader reader = client.reader(letter.origin().topic(), letter.origin().partition(), one)) {
+            while (!reader.isFinished()) {
+                for (ReceivedRecord found : reader.poll(timeout())) {
+                    // A record that is newer than its letter belongs to a later topic of this name, or follows a break.
+                    if (found.appendTimeMillis() <= record.appendTimeMillis() + CLOCK_SKEW_MILLIS) {
+                        return letter.withOriginal(found);
+                    }
+                }
+            }
+        }
+        throw CliException.notFound(
+                "TRIMMED",
+                "letter " + record.partition() + "@" + record.offset() + " has no copy of its record, and " + letter.origin() + "@" + letter.offset() + " is gone",
+                goOn(backlog, record.partition(), record.offset() + 1));
     }
 
     private void awaitSent(Backlog backlog) {

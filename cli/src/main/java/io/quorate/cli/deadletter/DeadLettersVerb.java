@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "dead-letters",
-        header = "Show the records that consumers have given up, and send them back.",
+        header = "Show the records that consumers and queues have given up, and send them back.",
         synopsisSubcommandLabel = "VERB")
 public final class DeadLettersVerb extends VerbGroup {
     private DeadLettersVerb(CliContext context) {

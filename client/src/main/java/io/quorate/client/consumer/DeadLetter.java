@@ -42,6 +42,9 @@ public record DeadLetter(
     /** The header of a record that was sent back. Its value names the group that had given it up, or is empty. */
     public static final String RESENT_FOR = "quorate.resent-for";
 
+    /** Begins the cause in a letter that lacks its record. */
+    private static final String NOT_COPIED = "the record was not copied; ";
+
     private static final List<String> HEADERS = List.of(
             "quorate.dead.topic",
             "quorate.dead.partition",
@@ -50,6 +53,14 @@ public record DeadLetter(
             "quorate.dead.reason",
             "quorate.dead.attempts",
             "quorate.dead.cause");
+
+    private static final List<String> KAFKAS_HEADERS = List.of(
+            "__dlq.errors.topic",
+            "__dlq.errors.partition",
+            "__dlq.errors.offset",
+            "__dlq.errors.group",
+            "__dlq.errors.delivery.count",
+            "__dlq.errors.message");
 
     public DeadLetter {
         if (cause.length() > MAX_CAUSE_LENGTH) {
@@ -83,10 +94,31 @@ public record DeadLetter(
                     Reason.valueOf(texts.get(4).toUpperCase(Locale.ROOT)),
                     Integer.parseInt(texts.get(5)),
                     texts.get(6),
-                    copy(record, headers.subList(0, own))));
+                    copy(record, withoutKafkas(headers.subList(0, own), texts.get(0)))));
         } catch (IllegalArgumentException malformed) {
             return Optional.empty();
         }
+    }
+
+    /** Headers that name another topic belong to the original, which was a dead letter of Kafka itself. */
+    private static List<Header> withoutKafkas(List<Header> headers, String originTopic) {
+        int own = Math.max(0, headers.size() - KAFKAS_HEADERS.size());
+        boolean addedByQueue = headers.stream().skip(own).map(Header::name).toList().equals(KAFKAS_HEADERS)
+                && new String(headers.get(own).value(), UTF_8).equals(originTopic);
+        return addedByQueue ? headers.subList(0, own) : headers;
+    }
+
+    /**
+     * False if a queue has not copied the record, because of its size or a setting. The {@link #original} is then empty:
+     * read the record at its origin, and give it to {@link #withOriginal}.
+     */
+    public boolean hasOriginal() {
+        return original.key().isPresent() || original.value() != null || !cause.startsWith(NOT_COPIED);
+    }
+
+    public DeadLetter withOriginal(ReceivedRecord record) {
+        String ownCause = hasOriginal() ? cause : cause.substring(NOT_COPIED.length());
+        return new DeadLetter(origin, offset, group, reason, attempts, ownCause, copy(record, record.headers()));
     }
 
     @SuppressWarnings("NullAway") // it misses that the constructor of a compiled LogRecord takes a null value
@@ -112,8 +144,15 @@ public record DeadLetter(
         return originalWith(headers);
     }
 
-    /** The record to send back to the topic of its origin: the original, with one header {@link #RESENT_FOR}. */
+    /**
+     * The record to send back to the topic of its origin: the original, with one header {@link #RESENT_FOR}.
+     *
+     * @throws IllegalStateException unless the letter {@linkplain #hasOriginal has the original}
+     */
     public LogRecord toResend() {
+        if (!hasOriginal()) {
+            throw new IllegalStateException("the letter lacks its record; read " + origin + "@" + offset + ", and call withOriginal");
+        }
         List<Header> headers = new ArrayList<>(original.headers());
         headers.removeIf(header -> header.name().equals(RESENT_FOR));
         headers.add(new Header(RESENT_FOR, group.orElse("").getBytes(UTF_8)));
