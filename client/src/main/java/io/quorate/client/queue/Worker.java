@@ -23,7 +23,7 @@ public interface Worker extends AutoCloseable {
 
     /** Hears how jobs end. The methods run on the client's thread, so they must not block. */
     interface Listener {
-        /** The cluster has flushed the outcome. */
+        /** The cluster has flushed the outcome. If the queue is empty, the worker may hear that a second later. */
         default void onSettled(Job job, Job.Outcome outcome) {}
 
         /** The job could not be settled, usually because of LOCK_LOST. Its record may come again. */

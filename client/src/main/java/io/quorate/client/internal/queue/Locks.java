@@ -74,8 +74,9 @@ final class Locks {
             this.node = node;
         }
 
-        boolean accepts() {
-            return verdict.equals(Optional.of(Verdict.ACCEPT));
+        /** Whether these are acceptances whose answer may be this late, without its node counting as silent. */
+        boolean acceptsAndCanWait(long nanos) {
+            return verdict.equals(Optional.of(Verdict.ACCEPT)) && locks.stream().allMatch(lock -> lock.patienceNanos() >= 2 * nanos);
         }
 
         Settlements settlements() {

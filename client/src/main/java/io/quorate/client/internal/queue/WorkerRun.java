@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #advance}. Loop only, except where a method says otherwise.
  *
  * <p>At most one Receive is under way. It carries the acceptances that are due, so a busy worker needs one call and one
- * flush for a job. Such a Receive does not wait for records, because its answer confirms the acceptances.
+ * flush for a job. They take effect at once, even if the call then waits for records.
  */
 final class WorkerRun {
     /** Short, because a worker that stops awaits the answer. A cancelled call could leave its records locked. */
@@ -148,7 +148,7 @@ final class WorkerRun {
         Worker.Handler work = stopping || receiving || running.size() == config.parallelism() ? null : handler;
         Optional<Locks.Message> carried = Optional.empty();
         for (Locks.Message message : locks.takeDue(nowNanos, node)) {
-            if (work != null && message.accepts()) {
+            if (work != null && message.acceptsAndCanWait(MILLISECONDS.toNanos(WAIT_MILLIS))) {
                 carried = Optional.of(message);
             } else {
                 settle(node, message);
@@ -177,7 +177,7 @@ final class WorkerRun {
                 .setQueue(queue)
                 .setTopic(config.topic().orElse(""))
                 .setMaxRecords((int) Math.min(jobsLeft, config.parallelism() - running.size()))
-                .setWaitMs(carried.isPresent() ? 0 : WAIT_MILLIS);
+                .setWaitMs(WAIT_MILLIS);
         carried.ifPresent(message -> request.setSettle(message.settlements()));
         receiving = true;
         long askedNanos = loop.nanoTime();
@@ -185,7 +185,7 @@ final class WorkerRun {
                 node,
                 QueueServiceGrpc.getReceiveMethod(),
                 request.build(),
-                MILLISECONDS.toNanos(request.getWaitMs()),
+                MILLISECONDS.toNanos(WAIT_MILLIS),
                 answer -> post(() -> {
                     carried.ifPresent(message -> message.onAnswer(answer.getFailedList()));
                     onRecords(answer, askedNanos, work);
