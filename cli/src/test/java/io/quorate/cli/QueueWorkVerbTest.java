@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.node.server.QuorateServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("sockets")
+@DisplayName("queue work")
+@Timeout(120)
+class QueueWorkVerbTest {
+    @TempDir
+    static Path data;
+
+    private static QuorateServer server;
+
+    @TempDir
+    Path directory;
+
+    @BeforeAll
+    static void startNode() throws InterruptedException {
+        server = OneNode.start(data);
+    }
+
+    @AfterAll
+    static void stopNode() {
+        server.close();
+    }
+
+    @Test
+    @DisplayName("gives the program its own arguments, the value as input, and the rest as variables")
+    void input() throws IOException {
+        queue("plain", "");
+        append("plain --key ann", "$(touch x); -v\n");
+
+        Ran ran = succeed("queue work plain -n 1 -- sh -c", "{ cat; echo \"|$QUORATE_JOB $QUORATE_JOB_DELIVERIES $QUORATE_JOB_KEY $*\"; } >seen", "sh", "-n", "@a", "@@b", "--");
+
+        assertEquals(List.of("$(touch x); -v|plain/0@0 1 ann -n @a @@b --"), seen());
+        assertEquals("jobs: 1 accepted\n", ran.err());
+        assertEquals("jobs: 0 accepted\n", succeed("queue work plain --until-idle 1ms -- false").err());
+    }
+
+    @ParameterizedTest(name = "letters have their records: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("settles by the exit code, and its dead records come back as they were")
+    void exitCodes(boolean copies) {
+        String name = "codes-" + copies;
+        queue(name, "--dead-letters " + name + ".dead --max-deliveries 2 --backoff 1ms --set errors.deadletterqueue.copy.record.enable=" + copies);
+        append(name + " -H trace=t", "0\n65\n7\n");
+
+        Ran ran = succeed("queue work " + name + " -n 4 -- sh -c", "exit $(cat)");
+
+        assertContains("jobs: 1 accepted, 1 rejected, 2 released", ran.err());
+        succeed("read " + name + ".dead --follow -n 2");
+        assertContains("sh has ended with code 7", succeed("dead-letters list " + name + ".dead").out());
+        succeed("dead-letters resend " + name + ".dead");
+        assertEquals(List.of("65", "7"), succeed("read " + name + "/0@3").out().lines().sorted().toList());
+        assertContains("\"headers\":[{\"name\":\"trace\",\"value\":\"t\"},{\"name\":\"quorate.resent-for\"", succeed("read " + name + "/0@3 -o json").out());
+    }
+
+    @Test
+    @DisplayName("passes a record that append has delayed")
+    void delay() throws IOException {
+        queue("delayed", "");
+        append("delayed --delay 1h", "late\n");
+        append("delayed --delay 1ms", "soon\n");
+
+        succeed("queue work delayed -n 1 -- sh -c", "cat >seen");
+
+        assertEquals(List.of("soon"), seen());
+    }
+
+    @Test
+    @DisplayName("ends a program at its timeout, even if it does not read its large record")
+    void timeout() {
+        queue("slow", "");
+        append("slow", "x".repeat(500_000) + "\n");
+
+        Ran ran = succeed("queue work slow -n 1 --job-timeout 300ms -- sleep 600");
+
+        assertContains("jobs: 0 accepted, 1 released", ran.err());
+        assertTrue(ProcessHandle.current().children().noneMatch(child -> child.info().commandLine().orElse("").endsWith("sleep 600")));
+    }
+
+    @Test
+    @DisplayName("ends if the program cannot be started, and that costs the record no delivery")
+    void missingProgram() throws IOException {
+        queue("typo", "--max-deliveries 1");
+        append("typo", "a\n");
+
+        Ran ran = run("queue work typo -- ./missing");
+
+        assertEquals(ExitCode.FAILED, ran.exitCode(), ran::toString);
+        succeed("queue work typo -n 1 -- sh -c", "echo $QUORATE_JOB_DELIVERIES >seen");
+        assertEquals(List.of("1"), seen());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"grep -v x", "grep -- x", "--", "--parallel 0 -- true", "-n 0 -- true", "--job-timeout 0s -- true", "--until-idle 0s -- true"})
+    @DisplayName("refuses before it takes a record:")
+    void usage(String rest) {
+        assertEquals(ExitCode.USAGE, run("queue work any " + rest).exitCode());
+    }
+
+    private void queue(String name, String options) {
+        succeed("topic create " + name);
+        succeed("queue create " + name + " " + name + " " + options);
+    }
+
+    private void append(String arguments, String lines) {
+        assertEquals(ExitCode.OK, cli().withInput(lines).run(("append " + arguments).split(" ")).exitCode());
+    }
+
+    private Ran succeed(String words, String... more) {
+        Ran ran = run(words, more);
+        assertEquals(ExitCode.OK, ran.exitCode(), ran::toString);
+        return ran;
+    }
+
+    private Ran run(String words, String... more) {
+        return cli().run(Stream.concat(Stream.of(words.split(" ")), Stream.of(more)).toArray(String[]::new));
+    }
+
+    private CliUnderTest cli() {
+        return new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", server.clientAddress()));
+    }
+
+    private List<String> seen() throws IOException {
+        return Files.readAllLines(directory.resolve("seen"), UTF_8);
+    }
+
+    private static void assertContains(String part, String text) {
+        assertTrue(text.contains(part), text);
+    }
+}
