@@ -24,6 +24,7 @@ final class JavaSnippets {
             import io.quorate.client.codec.*;
             import io.quorate.client.consumer.*;
             import io.quorate.client.flow.*;
+            import io.quorate.client.queue.*;
             import io.quorate.client.security.*;
             import io.quorate.client.transaction.*;
             import io.quorate.testkit.*;
