@@ -26,7 +26,9 @@ final class Logging {
     private Logging() {}
 
     static void prepare(List<String> arguments, Map<String, String> environment) {
-        boolean verbose = arguments.stream().takeWhile(word -> !word.equals("--")).anyMatch(word -> word.equals("-v") || word.equals("--verbose"));
+        boolean verbose = arguments.stream()
+                .takeWhile(word -> !word.equals("--"))
+                .anyMatch(word -> word.equals("-v") || word.equals("--verbose"));
         boolean server = !arguments.isEmpty() && arguments.get(0).equals("server");
         boolean training = !arguments.isEmpty() && arguments.get(0).equals("training");
         if (training) {

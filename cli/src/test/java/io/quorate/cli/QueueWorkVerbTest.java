@@ -52,11 +52,20 @@ class QueueWorkVerbTest {
         queue("plain", "");
         append("plain --key ann", "$(touch x); -v\n");
 
-        Ran ran = succeed("queue work plain -n 1 -- sh -c", "{ cat; echo \"|$QUORATE_JOB $QUORATE_JOB_DELIVERIES $QUORATE_JOB_KEY $*\"; } >seen", "sh", "-n", "@a", "@@b", "--");
+        Ran ran = succeed(
+                "queue work plain -n 1 -- sh -c",
+                "{ cat; echo \"|$QUORATE_JOB $QUORATE_JOB_DELIVERIES $QUORATE_JOB_KEY $*\"; } >seen",
+                "sh",
+                "-n",
+                "@a",
+                "@@b",
+                "--");
 
         assertEquals(List.of("$(touch x); -v|plain/0@0 1 ann -n @a @@b --"), seen());
         assertEquals("jobs: 1 accepted\n", ran.err());
-        assertEquals("jobs: 0 accepted\n", succeed("queue work plain --until-idle 1ms -- false").err());
+        assertEquals(
+                "jobs: 0 accepted\n",
+                succeed("queue work plain --until-idle 1ms -- false").err());
     }
 
     @ParameterizedTest(name = "letters have their records: {0}")
@@ -64,17 +73,27 @@ class QueueWorkVerbTest {
     @DisplayName("settles by the exit code, and its dead records come back as they were")
     void exitCodes(boolean copies) {
         String name = "codes-" + copies;
-        queue(name, "--dead-letters " + name + ".dead --max-deliveries 2 --backoff 1ms --set errors.deadletterqueue.copy.record.enable=" + copies);
+        queue(
+                name,
+                "--dead-letters " + name
+                        + ".dead --max-deliveries 2 --backoff 1ms --set errors.deadletterqueue.copy.record.enable="
+                        + copies);
         append(name + " -H trace=t", "0\n65\n7\n");
 
         Ran ran = succeed("queue work " + name + " -n 4 -- sh -c", "exit $(cat)");
 
         assertContains("jobs: 1 accepted, 1 rejected, 2 released", ran.err());
         succeed("read " + name + ".dead --follow -n 2");
-        assertContains("sh has ended with code 7", succeed("dead-letters list " + name + ".dead").out());
+        assertContains(
+                "sh has ended with code 7",
+                succeed("dead-letters list " + name + ".dead").out());
         succeed("dead-letters resend " + name + ".dead");
-        assertEquals(List.of("65", "7"), succeed("read " + name + "/0@3").out().lines().sorted().toList());
-        assertContains("\"headers\":[{\"name\":\"trace\",\"value\":\"t\"},{\"name\":\"quorate.resent-for\"", succeed("read " + name + "/0@3 -o json").out());
+        assertEquals(
+                List.of("65", "7"),
+                succeed("read " + name + "/0@3").out().lines().sorted().toList());
+        assertContains(
+                "\"headers\":[{\"name\":\"trace\",\"value\":\"t\"},{\"name\":\"quorate.resent-for\"",
+                succeed("read " + name + "/0@3 -o json").out());
     }
 
     @Test
@@ -98,7 +117,9 @@ class QueueWorkVerbTest {
         Ran ran = succeed("queue work slow -n 1 --job-timeout 300ms -- sleep 600");
 
         assertContains("jobs: 0 accepted, 1 released", ran.err());
-        assertTrue(ProcessHandle.current().children().noneMatch(child -> child.info().commandLine().orElse("").endsWith("sleep 600")));
+        assertTrue(ProcessHandle.current()
+                .children()
+                .noneMatch(child -> child.info().commandLine().orElse("").endsWith("sleep 600")));
     }
 
     @Test
@@ -115,7 +136,16 @@ class QueueWorkVerbTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"grep -v x", "grep -- x", "--", "--parallel 0 -- true", "-n 0 -- true", "--job-timeout 0s -- true", "--until-idle 0s -- true"})
+    @ValueSource(
+            strings = {
+                "grep -v x",
+                "grep -- x",
+                "--",
+                "--parallel 0 -- true",
+                "-n 0 -- true",
+                "--job-timeout 0s -- true",
+                "--until-idle 0s -- true"
+            })
     @DisplayName("refuses before it takes a record:")
     void usage(String rest) {
         assertEquals(ExitCode.USAGE, run("queue work any " + rest).exitCode());
@@ -127,7 +157,9 @@ class QueueWorkVerbTest {
     }
 
     private void append(String arguments, String lines) {
-        assertEquals(ExitCode.OK, cli().withInput(lines).run(("append " + arguments).split(" ")).exitCode());
+        assertEquals(
+                ExitCode.OK,
+                cli().withInput(lines).run(("append " + arguments).split(" ")).exitCode());
     }
 
     private Ran succeed(String words, String... more) {
@@ -137,7 +169,8 @@ class QueueWorkVerbTest {
     }
 
     private Ran run(String words, String... more) {
-        return cli().run(Stream.concat(Stream.of(words.split(" ")), Stream.of(more)).toArray(String[]::new));
+        return cli().run(Stream.concat(Stream.of(words.split(" ")), Stream.of(more))
+                .toArray(String[]::new));
     }
 
     private CliUnderTest cli() {

@@ -31,7 +31,18 @@ class PythonWorkerTest {
     void works(TestCluster cluster) throws Exception {
         Language.PYTHON.prepare();
         cluster.createTopic("naps", 1);
-        cluster.client().queues().create("sleepers", List.of("naps"), Map.of("share.record.lock.duration.ms", "5000", "queue.backoff.ms", "50", "queue.order", "key"));
+        cluster.client()
+                .queues()
+                .create(
+                        "sleepers",
+                        List.of("naps"),
+                        Map.of(
+                                "share.record.lock.duration.ms",
+                                "5000",
+                                "queue.backoff.ms",
+                                "50",
+                                "queue.order",
+                                "key"));
         try (Producer producer = cluster.client().producer("naps", ProducerConfig.DEFAULT)) {
             // Python cannot sleep for as long as the last one says.
             for (String seconds : List.of("never", "6", "9".repeat(30))) {
@@ -40,7 +51,9 @@ class PythonWorkerTest {
         }
 
         try (Program worker = Language.PYTHON.start("worker", cluster.nodes(), "sleepers")) {
-            assertEquals(List.of("naps/0@1, delivery 1", "naps/0@2, delivery 1", "naps/0@2, delivery 2"), worker.nextLines(3));
+            assertEquals(
+                    List.of("naps/0@1, delivery 1", "naps/0@2, delivery 1", "naps/0@2, delivery 2"),
+                    worker.nextLines(3));
             worker.signal("TERM");
             worker.succeed();
             assertFalse(worker.errors().contains("may run again"), worker.errors());

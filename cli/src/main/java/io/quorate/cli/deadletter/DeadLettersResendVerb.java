@@ -42,8 +42,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -216,7 +214,10 @@ final class DeadLettersResendVerb extends ClientVerb {
     private void send(QuorateClient client, Backlog backlog, ConsumedRecord record) {
         Optional<DeadLetter> letter = DeadLetter.from(record.received());
         Sent first = underWay.peek();
-        if (first != null && !letter.filter(DeadLetter::hasOriginal).map(DeadLetter::origin).equals(Optional.of(first.to()))) {
+        if (first != null
+                && !letter.filter(DeadLetter::hasOriginal)
+                        .map(DeadLetter::origin)
+                        .equals(Optional.of(first.to()))) {
             awaitSent(backlog);
         }
         if (letter.isEmpty()) {
@@ -233,7 +234,8 @@ final class DeadLettersResendVerb extends ClientVerb {
                             ProducerConfig.DEFAULT
                                     .withPartition(origin.partition())
                                     .withStopAtFailure(true)));
-            DeadLetter whole = letter.get().hasOriginal() ? letter.get() : withOriginal(client, backlog, record, letter.get());
+            DeadLetter whole =
+                    letter.get().hasOriginal() ? letter.get() : withOriginal(client, backlog, record, letter.get());
             underWay.add(new Sent(record, to, producer.send(whole.toResend())));
         } catch (QuorateException e) {
             throw refused(backlog, record, e);
@@ -241,8 +243,11 @@ final class DeadLettersResendVerb extends ClientVerb {
     }
 
     private DeadLetter withOriginal(QuorateClient client, Backlog backlog, ConsumedRecord record, DeadLetter letter) {
-        ReaderConfig one = ReaderConfig.fromStart().withPosition(Position.offset(letter.offset())).withUntilOffset(letter.offset() + 1);
-        try (Reader reader = client.reader(letter.origin().topic(), letter.origin().partition(), one)) {
+        ReaderConfig one = ReaderConfig.fromStart()
+                .withPosition(Position.offset(letter.offset()))
+                .withUntilOffset(letter.offset() + 1);
+        try (Reader reader =
+                client.reader(letter.origin().topic(), letter.origin().partition(), one)) {
             while (!reader.isFinished()) {
                 for (ReceivedRecord found : reader.poll(timeout())) {
                     // A record that is newer than its letter belongs to a later topic of this name, or follows a break.
@@ -254,7 +259,8 @@ final class DeadLettersResendVerb extends ClientVerb {
         }
         throw CliException.notFound(
                 "TRIMMED",
-                "letter " + record.partition() + "@" + record.offset() + " has no copy of its record, and " + letter.origin() + "@" + letter.offset() + " is gone",
+                "letter " + record.partition() + "@" + record.offset() + " has no copy of its record, and "
+                        + letter.origin() + "@" + letter.offset() + " is gone",
                 goOn(backlog, record.partition(), record.offset() + 1));
     }
 

@@ -294,7 +294,9 @@ public final class InputOptions {
         if (key == null && fixedHeaders.isEmpty() && delay == null) {
             return read;
         }
-        LogRecord record = delay == null ? read.record() : read.record().withNotBefore(Instant.now().plus(delay));
+        LogRecord record = delay == null
+                ? read.record()
+                : read.record().withNotBefore(Instant.now().plus(delay));
         return new InputRecord(
                 new LogRecord(
                         fixedKey == null ? record.key() : Optional.of(fixedKey),

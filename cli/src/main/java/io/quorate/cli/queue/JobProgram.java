@@ -72,7 +72,8 @@ final class JobProgram {
 
     private static void end(Process process) throws InterruptedException {
         // Listed first, since the children of a dead process cannot be found.
-        List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
+        List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants())
+                .toList();
         all.forEach(ProcessHandle::destroy);
         try {
             process.waitFor(TERMINATE_SECONDS, TimeUnit.SECONDS);

@@ -15,6 +15,7 @@ public final class QueueVerb extends VerbGroup {
     public static CommandLine create(CliContext context) {
         return new CommandLine(new QueueVerb(context))
                 .addSubcommand(new QueueCreateVerb(context))
+                .addSubcommand(new QueueWorkVerb(context))
                 .addSubcommand(new QueueListVerb(context))
                 .addSubcommand(new QueueDescribeVerb(context))
                 .addSubcommand(new QueueAlterVerb(context))

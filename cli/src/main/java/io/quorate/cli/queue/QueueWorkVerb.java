@@ -73,7 +73,10 @@ final class QueueWorkVerb extends ClientVerb {
             description = "A program that runs for longer is ended, and its job has failed. Default: 5m.")
     private Duration jobTimeout = WorkerConfig.DEFAULT.processingTimeout();
 
-    @Option(names = {"-n", "--limit"}, paramLabel = "N", description = "End after this many jobs, failed ones included.")
+    @Option(
+            names = {"-n", "--limit"},
+            paramLabel = "N",
+            description = "End after this many jobs, failed ones included.")
     private long limit = Long.MAX_VALUE;
 
     @Option(names = "--until-idle", paramLabel = "DURATION", description = "End when there was no job for this long.")
@@ -93,10 +96,8 @@ final class QueueWorkVerb extends ClientVerb {
         JobProgram program = new JobProgram(context, command);
         try (QuorateClient client = connectToDestroy();
                 Worker worker = client.worker(queue, config)) {
-            StopSignal stop = new StopSignal(
-                    () -> onSignal(worker),
-                    jobTimeout.plus(timeout()),
-                    () -> terminal().error("the last jobs are not settled, and may come again"));
+            StopSignal stop = new StopSignal(() -> onSignal(worker), jobTimeout.plus(timeout()), () -> terminal()
+                    .error("the last jobs are not settled, and may come again"));
             try (stop) {
                 worker.run(job -> handle(job, program, worker));
                 terminal().error(tally.summary());
@@ -167,8 +168,10 @@ final class QueueWorkVerb extends ClientVerb {
             worker.stop();
             job.handBack();
         } catch (InterruptedException cancelled) {
-            terminal().error(delivery + command.get(0) + " was ended after " + Durations.format(System.nanoTime() - startNanos)
-                    + ", by --job-timeout or the loss of its lock");
+            terminal()
+                    .error(delivery + command.get(0) + " was ended after "
+                            + Durations.format(System.nanoTime() - startNanos)
+                            + ", by --job-timeout or the loss of its lock");
             throw cancelled;
         }
     }

@@ -103,8 +103,9 @@ public record DeadLetter(
     /** Headers that name another topic belong to the original, which was a dead letter of Kafka itself. */
     private static List<Header> withoutKafkas(List<Header> headers, String originTopic) {
         int own = Math.max(0, headers.size() - KAFKAS_HEADERS.size());
-        boolean addedByQueue = headers.stream().skip(own).map(Header::name).toList().equals(KAFKAS_HEADERS)
-                && new String(headers.get(own).value(), UTF_8).equals(originTopic);
+        boolean addedByQueue =
+                headers.stream().skip(own).map(Header::name).toList().equals(KAFKAS_HEADERS)
+                        && new String(headers.get(own).value(), UTF_8).equals(originTopic);
         return addedByQueue ? headers.subList(0, own) : headers;
     }
 
@@ -151,7 +152,8 @@ public record DeadLetter(
      */
     public LogRecord toResend() {
         if (!hasOriginal()) {
-            throw new IllegalStateException("the letter lacks its record; read " + origin + "@" + offset + ", and call withOriginal");
+            throw new IllegalStateException(
+                    "the letter lacks its record; read " + origin + "@" + offset + ", and call withOriginal");
         }
         List<Header> headers = new ArrayList<>(original.headers());
         headers.removeIf(header -> header.name().equals(RESENT_FOR));

@@ -3,7 +3,6 @@ package io.quorate.client.queue;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.Status;
@@ -71,23 +70,27 @@ class WorkerTest {
     private final CountDownLatch mayEnd = new CountDownLatch(1);
     private final CountDownLatch interrupted = new CountDownLatch(1);
 
-    private final FakeCluster cluster = new FakeCluster(2, 1, node -> List.of(new QueueServiceGrpc.QueueServiceImplBase() {
-        @Override
-        public void describeQueue(DescribeQueueRequest request, StreamObserver<DescribeQueueResponse> answers) {
-            new Call<>(node, request, answers).answer(DescribeQueueResponse.getDefaultInstance());
-        }
+    private final FakeCluster cluster = new FakeCluster(
+            2,
+            1,
+            node -> List.of(new QueueServiceGrpc.QueueServiceImplBase() {
+                @Override
+                public void describeQueue(DescribeQueueRequest request, StreamObserver<DescribeQueueResponse> answers) {
+                    new Call<>(node, request, answers).answer(DescribeQueueResponse.getDefaultInstance());
+                }
 
-        @Override
-        public void receive(ReceiveRequest request, StreamObserver<ReceiveResponse> answers) {
-            receives.add(new Call<>(node, request, answers));
-        }
+                @Override
+                public void receive(ReceiveRequest request, StreamObserver<ReceiveResponse> answers) {
+                    receives.add(new Call<>(node, request, answers));
+                }
 
-        @Override
-        public void settle(SettleRequest request, StreamObserver<SettleResponse> answers) {
-            settles.add(new Call<>(node, request.getSettle(), answers));
-        }
-    }));
-    private final QuorateClient client = QuorateClient.connect(ClientConfig.of(cluster.uri(1)).withRequestTimeout(Duration.ofMinutes(5)));
+                @Override
+                public void settle(SettleRequest request, StreamObserver<SettleResponse> answers) {
+                    settles.add(new Call<>(node, request.getSettle(), answers));
+                }
+            }));
+    private final QuorateClient client =
+            QuorateClient.connect(ClientConfig.of(cluster.uri(1)).withRequestTimeout(Duration.ofMinutes(5)));
 
     private Worker worker;
     private CompletableFuture<Void> run;
@@ -123,14 +126,23 @@ class WorkerTest {
     static Stream<Arguments> outcomes() {
         return Stream.of(
                 outcome(job -> {}, Settlements.newBuilder().addAccept("0")),
-                outcome(job -> {
-                    throw new IOException("down");
-                }, Settlements.newBuilder().addRelease("0").setCause("java.io.IOException: down")),
-                outcome(job -> job.release("later", Duration.ofSeconds(7)), Settlements.newBuilder().addRelease("0").setCause("later").setDelayMs(7_000)),
-                outcome(job -> {
-                    job.reject("bad");
-                    throw new IOException("down");
-                }, Settlements.newBuilder().addReject("0").setCause("bad")),
+                outcome(
+                        job -> {
+                            throw new IOException("down");
+                        },
+                        Settlements.newBuilder().addRelease("0").setCause("java.io.IOException: down")),
+                outcome(
+                        job -> job.release("later", Duration.ofSeconds(7)),
+                        Settlements.newBuilder()
+                                .addRelease("0")
+                                .setCause("later")
+                                .setDelayMs(7_000)),
+                outcome(
+                        job -> {
+                            job.reject("bad");
+                            throw new IOException("down");
+                        },
+                        Settlements.newBuilder().addReject("0").setCause("bad")),
                 outcome(Job::handBack, Settlements.newBuilder().addHandBack("0")));
     }
 
@@ -145,9 +157,12 @@ class WorkerTest {
         start(ONE_JOB, handler);
         deliver(LONG_LOCK, 0);
 
-        settles.take().answer(SettleResponse.newBuilder()
-                .addFailed(FailedReceipts.newBuilder().addReceipts("0").setRefusal(LaneRefusal.newBuilder().setReason("LEADERSHIP_LOST")))
-                .build());
+        settles.take()
+                .answer(SettleResponse.newBuilder()
+                        .addFailed(FailedReceipts.newBuilder()
+                                .addReceipts("0")
+                                .setRefusal(LaneRefusal.newBuilder().setReason("LEADERSHIP_LOST")))
+                        .build());
 
         Call<Settlements, SettleResponse> again = settles.take();
         assertEquals(expected, again.request());
@@ -157,7 +172,8 @@ class WorkerTest {
     }
 
     @Test
-    @DisplayName("renews at another node if one is silent, and ignores the refusal of a renewal that its acceptance has overtaken")
+    @DisplayName(
+            "renews at another node if one is silent, and ignores the refusal of a renewal that its acceptance has overtaken")
     void renewals() throws Exception {
         start(ONE_JOB, this::hold);
         deliver(SHORT_LOCK, 0);
@@ -192,7 +208,8 @@ class WorkerTest {
         start(ONE_JOB.withProcessingTimeout(Duration.ofMillis(50)), this::hold);
         deliver(LONG_LOCK, 0);
 
-        settle(sent -> sent.getCause().equals("the job took longer than its timeout of 50 ms")).answer(DONE);
+        settle(sent -> sent.getCause().equals("the job took longer than its timeout of 50 ms"))
+                .answer(DONE);
 
         assertEquals("jobs/0@0 RELEASED", heard.take());
     }
@@ -225,7 +242,9 @@ class WorkerTest {
         receives.take().refuse("PERMISSION_DENIED");
         settles.take().answer(DONE);
 
-        assertEquals("PERMISSION_DENIED", assertInstanceOf(QuorateException.class, failure()).reason());
+        assertEquals(
+                "PERMISSION_DENIED",
+                assertInstanceOf(QuorateException.class, failure()).reason());
         assertEquals("jobs/0@0 ACCEPTED", heard.take());
     }
 
@@ -301,7 +320,8 @@ class WorkerTest {
     private static ReceiveResponse records(int lockMillis, int... offsets) {
         ReceiveResponse.Builder response = ReceiveResponse.newBuilder().setLockMs(lockMillis);
         for (int offset : offsets) {
-            response.addRecords(QueueRecord.newBuilder().setTopic("jobs").setOffset(offset).setReceipt(Integer.toString(offset)));
+            response.addRecords(
+                    QueueRecord.newBuilder().setTopic("jobs").setOffset(offset).setReceipt(Integer.toString(offset)));
         }
         return response.build();
     }
@@ -311,7 +331,8 @@ class WorkerTest {
         return wanted.test(call.request()) ? call : settle(wanted);
     }
 
-    private Call<Settlements, SettleResponse> settleAt(int node, Predicate<Settlements> wanted) throws InterruptedException {
+    private Call<Settlements, SettleResponse> settleAt(int node, Predicate<Settlements> wanted)
+            throws InterruptedException {
         Call<Settlements, SettleResponse> call = settle(wanted);
         return call.node() == node ? call : settleAt(node, wanted);
     }

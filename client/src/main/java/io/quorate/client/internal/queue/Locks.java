@@ -76,7 +76,8 @@ final class Locks {
 
         /** Whether these are acceptances whose answer may be this late, without its node counting as silent. */
         boolean acceptsAndCanWait(long nanos) {
-            return verdict.equals(Optional.of(Verdict.ACCEPT)) && locks.stream().allMatch(lock -> lock.patienceNanos() >= 2 * nanos);
+            return verdict.equals(Optional.of(Verdict.ACCEPT))
+                    && locks.stream().allMatch(lock -> lock.patienceNanos() >= 2 * nanos);
         }
 
         Settlements settlements() {
