@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.queues;
+
+import java.util.function.BiConsumer;
+import io.quorate.node.virtual.CompactedTopic;
+import java.util.function.Consumer;
+import io.quorate.node.replication.queue.DeadRecords;
+import io.quorate.node.replication.queue.Delivery;
+import io.quorate.node.replication.group.GroupName;
+import java.util.List;
+import io.quorate.node.replication.queue.LockRequest;
+import io.quorate.node.replication.hosting.Partitions;
+import io.quorate.raft.log.Payload;
+import io.quorate.node.replication.queue.QueueCopy;
+import io.quorate.node.replication.queue.QueueFigures;
+import io.quorate.node.replication.queue.QueueRegistry;
+import io.quorate.node.replication.queue.QueueRules;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.queue.Settlement;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualNode;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import io.quorate.node.replication.queue.Settlement.Action;
+import io.quorate.node.replication.queue.Row.State;
+import java.util.SplittableRandom;
+import java.util.HexFormat;
+import java.lang.management.ManagementFactory;
+
+import io.quorate.node.virtual.VirtualCluster.Answer;
+import static io.quorate.node.virtual.VirtualCluster.plain;
+import io.quorate.node.api.Refusal.Reason;
+
+/** One queue on one partition, used through {@link Partitions}. It stands in for the registry, so a test sets room and versions. */
+final class QueuedPartition implements QueueRegistry {
+    static final TopicPartition PARTITION = CompactedTopic.TABLE;
+    static final String QUEUE = "jobs";
+
+    final VirtualCluster cluster;
+    final CompactedTopic topic;
+    final GroupName name;
+    QueueCopy copy;
+    long version = 1;
+    int maxRoom = QueueCopy.MAX_ROOM;
+    int deathNotices;
+
+    QueuedPartition(VirtualCluster cluster, TopicSettings settings, QueueRules rules) {
+        this.cluster = cluster;
+        topic = new CompactedTopic(cluster, settings);
+        name = new GroupName(topic.groupId, PARTITION.topic(), 0);
+        copy = new QueueCopy(QUEUE, 1, 0, 0, QueueCopy.MIN_ROOM, 0, rules);
+        for (VirtualNode node : cluster.all()) {
+            node.onAdmitted = sources -> {
+                sources.node().factory().findQueuesIn(this);
+                sources.node().factory().reportDeadRecordsTo((partition, queue) -> deathNotices++);
+            };
+            node.onAdmitted.accept(node.sources());
+        }
+        cluster.lastingLeader(PARTITION);
+    }
+
+    @Override
+    public Tuning tuning() {
+        return new Tuning(QueueCopy.MIN_ROOM, Tuning.DEFAULT.partRows(), 2_000);
+    }
+
+    @Override
+    public Version version() {
+        return new Version(1, version);
+    }
+
+    @Override
+    public List<QueueCopy> queuesOf(GroupName partition) {
+        return partition.equals(name) ? List.of(copy) : List.of();
+    }
+
+    @Override
+    public void askForRoom(GroupName partition, QueueCopy known, int rows) {
+        if (known.equals(copy) && Math.min(rows, maxRoom) != copy.room()) {
+            copy = new QueueCopy(QUEUE, copy.epoch(), copy.startOffset(), copy.startGeneration(), Math.min(rows, maxRoom), copy.grant() + 1, copy.rules());
+            version++;
+        }
+    }
+
+    void reset(long offset, long generation) {
+        copy = new QueueCopy(QUEUE, copy.epoch() + 1, offset, generation, QueueCopy.MIN_ROOM, 0, copy.rules());
+        version++;
+    }
+
+    VirtualNode leader() {
+        return cluster.leader(PARTITION);
+    }
+
+    void append(Payload batch) {
+        assertNull(cluster.append(PARTITION, batch).refusal);
+    }
+
+    <T> Answer<T> send(BiConsumer<Partitions, Consumer<Result<T>>> request) {
+        Answer<T> answer = new Answer<>();
+        request.accept(leader().sources().node().partitions(), answer::take);
+        return answer;
+    }
+
+    <T> Answer<T> await(Answer<T> answer) {
+        cluster.await("the partition's answer", answer::isThere);
+        return answer;
+    }
+
+    <T> T ask(BiConsumer<Partitions, Consumer<Result<T>>> request) {
+        return await(send(request)).value();
+    }
+
+    Answer<Delivery> sendLock(int maxRecords) {
+        return send((partitions, answer) -> partitions.lock(name, new LockRequest(QUEUE, maxRecords, 1 << 20, 0, false), answer));
+    }
+
+    Delivery lock(int maxRecords) {
+        return await(sendLock(maxRecords)).value();
+    }
+
+    Delivery lock(LockRequest request) {
+        return ask((partitions, answer) -> partitions.lock(name, request, answer));
+    }
+
+    Answer<List<Boolean>> sendSettle(List<Settlement> settlements) {
+        return send((partitions, answer) -> partitions.settle(name, QUEUE, settlements, answer));
+    }
+
+    boolean settle(Delivery delivery, Action action) {
+        return !await(sendSettle(delivery.settlements(action))).value().contains(false);
+    }
+
+    Answer<Boolean> watch() {
+        return send((partitions, answer) -> partitions.awaitWork(name, QUEUE, 8_000, answer));
+    }
+
+    Delivery awaitLock(int maxRecords) {
+        assertTrue(await(watch()).value());
+        return lock(maxRecords);
+    }
+
+    DeadRecords dead() {
+        return ask((partitions, answer) -> partitions.readDead(name, QUEUE, 100, 1 << 20, answer));
+    }
+
+    QueueFigures figures() {
+        return this.<List<QueueFigures>>ask((partitions, answer) -> partitions.syncQueues(name, answer)).get(0);
+    }
+
+    long appliedIndex() {
+        return leader().sources().reports().facts(name.groupId()).orElseThrow().appliedIndex();
+    }
+}
