@@ -57,7 +57,8 @@ final class Picker {
 
     void beginTurn() {
         stepsLeft = TURN_STEPS;
-        nowMillis = term.millis(); term.spans().onSwept(term.partition().replica().base().manifest().sweptOffset());
+        nowMillis = term.millis();
+        term.spans().onSwept(term.partition().replica().base().manifest().sweptOffset());
     }
 
     boolean needsAnotherTurn() {

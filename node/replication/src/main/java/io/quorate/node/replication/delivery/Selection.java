@@ -67,7 +67,7 @@ final class Selection {
             next = Map.entry(span, new BitSet());
             chosen.put(span, next.getValue());
         }
-        next.getValue().set(span.indexOf(row.offset()));
+        next.getValue().set(span.indexInBatch(row.offset()));
         bytes += size;
         isClosed = goesAlone;
         rows.add(row);

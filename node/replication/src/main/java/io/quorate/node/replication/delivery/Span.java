@@ -33,9 +33,18 @@ final class Span {
 
     private static final int INDEX_BYTES = 2 * Integer.BYTES + 2 * Long.BYTES;
 
-    /** The arrays have an element for each record. */
+    /** A span has only a part of a batch with more records. The index of millions would be larger than the cache. */
+    static final int MAX_RECORDS = 1 << 16;
+
+    /** The arrays have an element for each record of the span. */
     @SuppressWarnings("ArrayRecordComponent") // Nobody compares or changes them.
-    private record Opened(RecordBatch records, int[] offsetDeltas, int[] sizes, long[] keys, long[] notBeforeMillis) {}
+    private record Opened(
+            RecordBatch records,
+            int firstIndex,
+            int[] offsetDeltas,
+            int[] sizes,
+            long[] keys,
+            long[] notBeforeMillis) {}
 
     final long fromOffset;
     final long nextOffset;
@@ -43,11 +52,11 @@ final class Span {
     /** Null if the batch is undecodable. All its offsets then count as records. */
     private final @Nullable Opened opened;
 
-    private Span(long fromOffset, long nextOffset, @Nullable StoredBatch batch) {
+    private Span(long fromOffset, long nextOffset, @Nullable StoredBatch batch, @Nullable Opened opened) {
         this.fromOffset = fromOffset;
         this.nextOffset = nextOffset;
         this.batch = batch;
-        this.opened = batch == null ? null : open(batch);
+        this.opened = opened;
     }
 
     /** Opens the first batches of a chunk that was read from this offset. The spans leave no gap. Any thread. */
@@ -56,39 +65,54 @@ final class Span {
         long next = offset;
         long bytes = 0;
         for (StoredBatch batch : chunk.batches()) {
-            Span span = new Span(Math.min(next, batch.baseOffset()), batch.nextOffset(), batch);
+            Span span = open(next, batch);
             spans.add(span);
             next = span.nextOffset;
             bytes += span.memoryBytes();
             // Finding a batch undecodable may have taken as long as the largest one.
-            if (bytes > MAX_OPENED_BYTES || span.opened == null) {
+            if (bytes > MAX_OPENED_BYTES || span.opened == null || next < batch.nextOffset()) {
                 return spans;
             }
         }
         if (next < chunk.next().offset()) {
-            spans.add(new Span(next, chunk.next().offset(), null));
+            spans.add(new Span(next, chunk.next().offset(), null, null));
         }
         return spans;
     }
 
-    private static @Nullable Opened open(StoredBatch batch) {
+    /** The span has this offset, which is in the batch or in the hole before it. */
+    private static Span open(long offset, StoredBatch batch) {
+        long from = Math.min(offset, batch.baseOffset());
         try {
             RecordBatch records = batch.open();
-            int count = records.header().recordCount();
-            if (count > records.uncompressedBytes() / RecordBatch.MIN_RECORD_BYTES) {
-                return null;
-            }
-            Opened opened = new Opened(records, new int[count], new int[count], new long[count], new long[count]);
+            int total = records.header().recordCount();
+            int first = total > MAX_RECORDS ? Math.min(countBelow(offset, records), total - MAX_RECORDS) : 0;
+            int count = Math.min(total, MAX_RECORDS);
+            Opened opened =
+                    new Opened(records, first, new int[count], new int[count], new long[count], new long[count]);
             for (RecordCursor record = records.cursor(); record.next(); ) {
-                opened.offsetDeltas[record.index()] = (int) (record.offset() - batch.baseOffset());
-                opened.sizes[record.index()] = record.contentBytes();
-                opened.keys[record.index()] = record.hasKey() ? hash(record.key()) : 0;
-                opened.notBeforeMillis[record.index()] = notBeforeMillis(record);
+                int at = record.index() - first;
+                if (at < 0) {
+                    from = record.offset() + 1;
+                } else if (at < count) {
+                    opened.offsetDeltas[at] = (int) (record.offset() - batch.baseOffset());
+                    opened.sizes[at] = record.contentBytes();
+                    opened.keys[at] = record.hasKey() ? hash(record.key()) : 0;
+                    opened.notBeforeMillis[at] = notBeforeMillis(record);
+                }
             }
-            return opened;
+            return new Span(from, batch.baseOffset() + opened.offsetDeltas[count - 1] + 1, batch, opened);
         } catch (InvalidBatchException malformed) {
-            return null;
+            return new Span(from, batch.nextOffset(), batch, null);
         }
+    }
+
+    private static int countBelow(long offset, RecordBatch records) throws InvalidBatchException {
+        int count = 0;
+        for (RecordCursor record = records.cursor(); record.next() && record.offset() < offset; ) {
+            count++;
+        }
+        return count;
     }
 
     /** FNV-1a, but never 0. Rows store it. Keys with the same hash only wait for each other. */
@@ -175,7 +199,12 @@ final class Span {
         return Objects.requireNonNull(batch);
     }
 
-    int indexOf(long offset) {
+    /** The record's index in its batch. */
+    int indexInBatch(long offset) {
+        return Objects.requireNonNull(opened).firstIndex + indexOf(offset);
+    }
+
+    private int indexOf(long offset) {
         int[] deltas = Objects.requireNonNull(opened).offsetDeltas;
         int delta = (int) (offset - batch().baseOffset());
         int found = delta < deltas.length && deltas[delta] == delta ? delta : Arrays.binarySearch(deltas, delta);

@@ -34,12 +34,15 @@ final class SpanCache {
     /** The spans of one partition in one term. */
     final class Part {
         private final NavigableMap<Long, Span> byEnd = new TreeMap<>();
-private long sweptOffset;
+        private long sweptOffset;
 
-/** Forgets all spans when compaction has gone on, so that workers get no record which readers no longer get. */
-void onSwept(long offset) {
-if (offset != sweptOffset) { sweptOffset = offset; byEnd.clear(); }
-}
+        /** Forgets all spans when compaction has gone on, so that workers get no record which readers no longer get. */
+        void onSwept(long offset) {
+            if (offset != sweptOffset) {
+                sweptOffset = offset;
+                byEnd.clear();
+            }
+        }
 
         @Nullable
         Span at(long offset) {

@@ -58,6 +58,9 @@ public record Chunk(List<StoredBatch> batches, Place next, long sizeBytes, Sweep
             }
         }
         LogEntry last = entries.get(entries.size() - 1);
-        return new Chunk(batches, new Place(last.nextOffset(), last.index() + 1), sizeBytes, sweep);
+        // Millions of queue commands may lie before the next record, so the reader searches for that instead of reading
+        // on.
+        long nextIndex = batches.isEmpty() && PartitionCodec.isForQueues(last) ? 0 : last.index() + 1;
+        return new Chunk(batches, new Place(last.nextOffset(), nextIndex), sizeBytes, sweep);
     }
 }

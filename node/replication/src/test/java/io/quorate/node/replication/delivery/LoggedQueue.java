@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.delivery;
 
-import java.util.ArrayList;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
-import java.util.List;
-import io.quorate.raft.log.Payload;
 import io.quorate.node.replication.queue.QueueCodec;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueCopy;
@@ -14,18 +11,10 @@ import io.quorate.node.replication.queue.QueueRules;
 import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.queue.Row;
 import io.quorate.node.replication.queue.Settlement;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import io.quorate.node.replication.queue.Settlement.Action;
-import io.quorate.node.replication.queue.Row.State;
-import java.util.SplittableRandom;
-import java.util.HexFormat;
-import java.lang.management.ManagementFactory;
+import io.quorate.raft.log.Payload;
+import java.util.ArrayList;
+import java.util.List;
 
 /** A leader's state and the table that its commands build, without Raft and without records. */
 final class LoggedQueue implements QueueState.Time {
@@ -38,7 +27,6 @@ final class LoggedQueue implements QueueState.Time {
     long nowMillis = 1_000;
     long clockAheadMillis;
     long term;
-    
 
     LoggedQueue(int room, QueueRules rules) {
         copy = new QueueCopy("jobs", EPOCH, 0, 0, room, 1, rules);
@@ -63,7 +51,7 @@ final class LoggedQueue implements QueueState.Time {
 
     List<QueueCommand> store(List<QueueCommand> commands) {
         Payload bytes = QueueCodec.write(new FieldWriter(), commands).toPayload();
-        
+
         return QueueCodec.read(new FieldReader(bytes, "commands"));
     }
 

@@ -1,30 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.delivery;
 
-import java.util.ArrayList;
-import org.junit.jupiter.api.DisplayName;
-import java.util.List;
-import java.util.stream.LongStream;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueRules;
 import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.queue.Row;
+import io.quorate.node.replication.queue.Row.State;
+import io.quorate.node.replication.queue.Settlement.Action;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Test;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import io.quorate.node.replication.queue.Settlement.Action;
-import io.quorate.node.replication.queue.Row.State;
-import java.util.SplittableRandom;
-import java.util.HexFormat;
-import java.lang.management.ManagementFactory;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 
 /** More seeds: {@code -Dqueues.seeds=N}. One seed: {@code -Dqueues.seed=N}. */
 @DisplayName("A queue's table, under random work, elections, snapshots and lost commands")
@@ -33,7 +27,8 @@ class QueueModelTest {
     @DisplayName("agrees with a plain model, and a replica that loses commands skips no record")
     void agreesWithModel() {
         Long only = Long.getLong("queues.seed");
-        LongStream seeds = only == null ? LongStream.range(0, Integer.getInteger("queues.seeds", 30)) : LongStream.of(only);
+        LongStream seeds =
+                only == null ? LongStream.range(0, Integer.getInteger("queues.seeds", 30)) : LongStream.of(only);
         seeds.forEach(seed -> {
             try {
                 new Run(seed).run();
@@ -60,7 +55,14 @@ class QueueModelTest {
 
         Run(long seed) {
             random = new SplittableRandom(seed);
-            rules = new QueueRules(LoggedQueue.LOCK_MILLIS, 1_000, random.nextInt(5), 10L * random.nextInt(2), 35, random.nextBoolean(), random.nextBoolean());
+            rules = new QueueRules(
+                    LoggedQueue.LOCK_MILLIS,
+                    1_000,
+                    random.nextInt(5),
+                    10L * random.nextInt(2),
+                    35,
+                    random.nextBoolean(),
+                    random.nextBoolean());
             queue = new LoggedQueue(2 + random.nextInt(60), rules);
             lossy.restore(queue.table.state());
         }
@@ -76,7 +78,9 @@ class QueueModelTest {
                     default -> elect();
                 }
                 pass(random.nextInt(8));
-                assertEquals(List.copyOf(jobs.keySet()), offsets(queue.state.rows().all.toList()));
+                assertEquals(
+                        List.copyOf(jobs.keySet()),
+                        offsets(queue.state.rows().all.toList()));
                 assertEquals(ready(), offsets(queue.state.rows().ready.toList()));
             }
         }
@@ -89,7 +93,10 @@ class QueueModelTest {
             Set<Long> keys = new TreeSet<>();
             List<Long> ready = new ArrayList<>();
             jobs.forEach((offset, job) -> {
-                if ((keys.add(job.key) || job.key == 0) && job.lock == 0 && !job.isDead && job.until <= queue.nowMillis) {
+                if ((keys.add(job.key) || job.key == 0)
+                        && job.lock == 0
+                        && !job.isDead
+                        && job.until <= queue.nowMillis) {
                     ready.add(offset);
                 }
             });
@@ -145,7 +152,10 @@ class QueueModelTest {
                 case REJECT -> rules.keepsDead() ? new Job(job.key, job.deliveries, 0, 0, true) : null;
                 case RENEW -> held(job, job.deliveries, job.lock);
                 case RETURN -> new Job(job.key, job.deliveries - 1, 0, 0, false);
-                case RELEASE -> isLast ? after(Action.REJECT, job) : new Job(job.key, job.deliveries, 0, queue.nowMillis + backoff, false);
+                case RELEASE ->
+                    isLast
+                            ? after(Action.REJECT, job)
+                            : new Job(job.key, job.deliveries, 0, queue.nowMillis + backoff, false);
                 case ABANDON -> after(isLast && job.lock >> 32 != queue.term ? Action.RETURN : Action.RELEASE, job);
             };
         }
@@ -153,7 +163,9 @@ class QueueModelTest {
         private void pass(long millis) {
             queue.pass(millis);
             for (long offset : List.copyOf(jobs.keySet())) {
-                jobs.compute(offset, (same, job) -> job.lock != 0 && job.until < queue.nowMillis ? after(Action.ABANDON, job) : job);
+                jobs.compute(
+                        offset,
+                        (same, job) -> job.lock != 0 && job.until < queue.nowMillis ? after(Action.ABANDON, job) : job);
             }
         }
 
@@ -196,7 +208,8 @@ class QueueModelTest {
 
         private void assertSkipsNone(QueueTable table) {
             QueueTable.Progress progress = LoggedQueue.progressIn(table);
-            assertTrue(offsets(progress.rows()).containsAll(jobs.headMap(progress.cursor()).keySet()));
+            assertTrue(offsets(progress.rows())
+                    .containsAll(jobs.headMap(progress.cursor()).keySet()));
         }
 
         /** The next leader starts from a snapshot, and lacks the changes since the last commit. */

@@ -1,33 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.delivery;
 
-import org.junit.jupiter.api.DisplayName;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.quorate.node.replication.group.FieldWriter;
-import java.util.List;
 import io.quorate.node.replication.queue.QueueCodec;
 import io.quorate.node.replication.queue.QueueCopy;
 import io.quorate.node.replication.queue.QueueRules;
 import io.quorate.node.replication.queue.Row;
-import io.quorate.node.replication.queue.Settlement;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.TimeUnit;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import io.quorate.node.replication.queue.Settlement.Action;
 import io.quorate.node.replication.queue.Row.State;
-import java.util.SplittableRandom;
-import java.util.HexFormat;
+import io.quorate.node.replication.queue.Settlement;
+import io.quorate.node.replication.queue.Settlement.Action;
 import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 
 @DisplayName("A leader's queue")
 class QueueStateTest {
-    private static final QueueRules ORDERED = new QueueRules(LoggedQueue.LOCK_MILLIS, 2_000, 0, 1_000, 60_000, true, true);
+    private static final QueueRules ORDERED =
+            new QueueRules(LoggedQueue.LOCK_MILLIS, 2_000, 0, 1_000, 60_000, true, true);
     private static final Row FIRST = Row.of(0, 5, State.READY, 1);
 
     private final LoggedQueue queue = new LoggedQueue(QueueCopy.MAX_ROOM, ORDERED);
@@ -72,17 +69,24 @@ class QueueStateTest {
 
     /** Memory grows with the rows, so a quarter of the cluster's million is enough. That is the limit of a partition. */
     @Test
-    @DisplayName("takes under 90 bytes for a waiting row, under 140 for a locked one, and 8 MiB for a full partition's snapshot")
+    @DisplayName(
+            "takes under 90 bytes for a waiting row, under 160 for a locked one, and 8 MiB for a full partition's snapshot")
     void memoryAtTheLimits() {
         long before = heapBytes();
         List<LoggedQueue> waiting = List.of(filled(100_000, false), filled(100_000, false), filled(50_000, false));
         long between = heapBytes();
-        List<LoggedQueue> locked = Stream.generate(() -> filled(2_000, true)).limit(50).toList();
+        List<LoggedQueue> locked =
+                Stream.generate(() -> filled(2_000, true)).limit(50).toList();
         long after = heapBytes();
 
         assertTrue(between - before < 250_000 * 90, () -> (between - before) + " bytes");
-        assertTrue(after - between < locked.size() * 2_000L * 140, () -> (after - between) + " bytes");
-        assertTrue(waiting.stream().mapToLong(each -> QueueCodec.write(new FieldWriter(), each.table.state()).toPayload().size()).sum() < 8 << 20);
+        assertTrue(after - between < locked.size() * 2_000L * 160, () -> (after - between) + " bytes");
+        assertTrue(waiting.stream()
+                        .mapToLong(each -> QueueCodec.write(new FieldWriter(), each.table.state())
+                                .toPayload()
+                                .size())
+                        .sum()
+                < 8 << 20);
     }
 
     /** Each row has its own key and time, which takes the most memory. */

@@ -1,51 +1,55 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.delivery;
 
-import io.quorate.wire.BatchCompressor;
-import io.quorate.node.replication.partition.Chunk;
-import io.quorate.wire.Compression;
-import org.junit.jupiter.api.DisplayName;
-import java.util.List;
-import io.quorate.node.replication.partition.PartitionLog;
-import io.quorate.raft.log.Payload;
-import io.quorate.wire.RecordBatchBuilder;
-import io.quorate.wire.RecordHeader;
-import io.quorate.node.replication.queue.Row;
-import io.quorate.node.api.StoredBatch;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import io.quorate.node.replication.queue.Settlement.Action;
+
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.partition.Chunk;
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.node.replication.queue.Row;
 import io.quorate.node.replication.queue.Row.State;
-import java.util.SplittableRandom;
 import io.quorate.node.testing.TimedLoop;
-import java.lang.management.ManagementFactory;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.Compression;
+import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordHeader;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 
 @DisplayName("The batches that queues have opened")
 class SpanTest {
     private static StoredBatch batch(long offset, int valueBytes, String... schedules) {
         RecordBatchBuilder batch = RecordBatchBuilder.version2(0, new BatchCompressor(Compression.GZIP));
         for (String schedule : schedules) {
-            batch.append(1, new byte[] {'a'}, new byte[valueBytes], List.of(new RecordHeader("quorate.not-before", schedule.getBytes(UTF_8))));
+            batch.append(
+                    1,
+                    new byte[] {'a'},
+                    new byte[valueBytes],
+                    List.of(new RecordHeader("quorate.not-before", schedule.getBytes(UTF_8))));
         }
         batch.compress();
-        return new StoredBatch(offset, offset + schedules.length, schedules.length, 1, 10, Payload.wrap(batch.build(0, 0, 0)));
+        return new StoredBatch(
+                offset, offset + schedules.length, schedules.length, 1, 10, Payload.wrap(batch.build(0, 0, 0)));
     }
 
     private static List<Span> open(long from, long to, StoredBatch... batches) {
-        return Span.of(from, new Chunk(List.of(batches), new PartitionLog.Place(to, 0), 0, new PartitionLog.Sweep(0, 0), 0));
+        return Span.of(
+                from, new Chunk(List.of(batches), new PartitionLog.Place(to, 0), 0, new PartitionLog.Sweep(0, 0), 0));
     }
 
     @Test
     @DisplayName("give a key the hash that is stored, and take a malformed schedule for none")
     void rows() {
-        Span span = open(0, 6, batch(0, 1, "500", "50", "", "-500", "5e9", "18446744073709552116")).get(0);
+        Span span = open(0, 6, batch(0, 1, "500", "50", "", "-500", "5e9", "18446744073709552116"))
+                .get(0);
 
         assertEquals(Row.of(0, 0xaf63dc4c8601ec8cL, State.DELAYED, 500), span.rowAt(0, true, 100));
         assertEquals(Row.of(1, 0, State.READY, 50), span.rowAt(1, false, 100));
@@ -59,11 +63,14 @@ class SpanTest {
     void memory() {
         SpanCache cache = new SpanCache(new TimedLoop().clock());
         List<Span> opened = open(0, 2, batch(0, 3 << 20, ""), batch(1, 1, ""));
-        List<SpanCache.Part> parts = Stream.generate(() -> cache.new Part()).limit(100).toList();
+        List<SpanCache.Part> parts =
+                Stream.generate(() -> cache.new Part()).limit(100).toList();
         parts.forEach(part -> part.add(opened, 0));
 
         assertEquals(1, opened.size(), "the rest of the chunk is not opened");
-        assertEquals(SpanCache.MAX_BYTES / (3 << 20), parts.stream().filter(part -> part.at(0) != null).count());
+        assertEquals(
+                SpanCache.MAX_BYTES / (3 << 20),
+                parts.stream().filter(part -> part.at(0) != null).count());
         assertNotNull(parts.get(99).at(0));
     }
 
@@ -76,5 +83,22 @@ class SpanTest {
 
         assertEquals(20, part.at(5).recordFrom(5));
         assertFalse(part.at(10).hasDecodable(10));
+    }
+
+    @Test
+    @DisplayName("index a batch of very many records in parts")
+    void manyRecords() {
+        int count = Span.MAX_RECORDS + 10;
+        StoredBatch batch = batch(0, 0, Collections.nCopies(count, "").toArray(String[]::new));
+        List<Span> first = open(0, count, batch);
+        Span last = open(Span.MAX_RECORDS, count, batch).get(0);
+        BitSet chosen = new BitSet();
+        chosen.set(last.indexInBatch(count - 2));
+
+        assertEquals(
+                List.of((long) Span.MAX_RECORDS),
+                first.stream().map(span -> span.nextOffset).toList());
+        assertEquals(count, last.nextOffset);
+        assertEquals(count - 2, last.keep(chosen).get(0).baseOffset());
     }
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
-import java.util.Arrays;
-import org.junit.jupiter.api.DisplayName;
-import java.util.List;
-import io.quorate.raft.log.Payload;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueCopy;
 import io.quorate.node.replication.queue.QueueFigures;
@@ -12,30 +12,31 @@ import io.quorate.node.replication.queue.QueueRegistry;
 import io.quorate.node.replication.queue.QueueRules;
 import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.queue.Row;
-import org.junit.jupiter.api.Test;
-import io.quorate.node.replication.group.UnreadableLogException;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import io.quorate.node.replication.queue.Settlement.Action;
 import io.quorate.node.replication.queue.Row.State;
-import java.util.SplittableRandom;
+import io.quorate.raft.log.Payload;
+import java.util.Arrays;
 import java.util.HexFormat;
-import java.lang.management.ManagementFactory;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 
 @DisplayName("The stored queues of a partition")
 class StoredQueuesTest {
     private static final List<QueueCommand> COMMANDS = List.of(
-            new QueueCommand.Sync(new QueueRegistry.Version(2, 9), List.of(new QueueCopy("q", 7, 1, 2, 32, 3, new QueueRules(100, 4, 5, 6, 8, true, false)))),
+            new QueueCommand.Sync(
+                    new QueueRegistry.Version(2, 9),
+                    List.of(new QueueCopy("q", 7, 1, 2, 32, 3, new QueueRules(100, 4, 5, 6, 8, true, false)))),
             new QueueCommand.Update("q", 7, new QueueFigures.Totals(1, 2, 3, 4, 5, 6), List.of()),
-            new QueueCommand.Take("q", 7, 0, 9, true, List.of(
-                    new Row(2, 0, State.LOCKED, 0, 17, 100, (short) 3, (byte) 1),
-                    new Row(3, 0, State.LOCKED, 0, 17, 100, (short) 3, (byte) 1),
-                    Row.of(5, 33, State.DELAYED, 80))));
+            new QueueCommand.Take(
+                    "q",
+                    7,
+                    0,
+                    9,
+                    true,
+                    List.of(
+                            new Row(2, 0, State.LOCKED, 0, 17, 100, (short) 3, (byte) 1),
+                            new Row(3, 0, State.LOCKED, 0, 17, 100, (short) 3, (byte) 1),
+                            Row.of(5, 33, State.DELAYED, 80))));
 
     private static final String STORED = "03"
             + "01 0209 01 0171 0701022003 64040506080100"
@@ -51,7 +52,9 @@ class StoredQueuesTest {
     void command() {
         assertEquals(hex("0104" + STORED), PartitionCodec.encode(new QueueCommands(COMMANDS)));
         assertEquals(new QueueCommands(COMMANDS), PartitionCodec.decodeCommand(hex("0104" + STORED)));
-        assertEquals("[READY, DELAYED, LOCKED, LOCKED_FOR_TERM, REJECTED, EXHAUSTED, UNDECODABLE, FINISHED]", Arrays.toString(State.values()));
+        assertEquals(
+                "[READY, DELAYED, LOCKED, LOCKED_FOR_TERM, REJECTED, EXHAUSTED, UNDECODABLE, FINISHED]",
+                Arrays.toString(State.values()));
     }
 
     @Test

@@ -1,56 +1,49 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.queues;
 
-import io.quorate.node.virtual.ArchivedCluster;
-import java.util.ArrayList;
-import io.quorate.wire.BatchCompressor;
-import io.quorate.wire.BatchHeader;
-import java.util.Collections;
-import io.quorate.node.virtual.CompactedTopic;
-import io.quorate.wire.Compression;
-import io.quorate.node.replication.queue.DeadRecords;
-import io.quorate.node.replication.queue.Delivery;
-import org.junit.jupiter.api.DisplayName;
-import io.quorate.node.virtual.KeyedTopic;
-import java.util.List;
-import io.quorate.node.replication.queue.LockRequest;
-import java.util.stream.LongStream;
-import io.quorate.node.replication.base.OpenBatch;
-import io.quorate.raft.log.Payload;
-import io.quorate.node.replication.queue.QueueCopy;
-import io.quorate.node.replication.queue.QueueFigures;
-import io.quorate.node.replication.queue.QueueRules;
-import io.quorate.wire.RecordBatchBuilder;
-import io.quorate.wire.RecordHeader;
-import io.quorate.node.replication.queue.Settlement;
-import io.quorate.node.api.StoredBatch;
-import org.junit.jupiter.api.Test;
-import io.quorate.node.api.TopicSetting;
-import io.quorate.node.api.TopicSettings;
-import io.quorate.node.virtual.TransactionalWriter;
-import io.quorate.node.virtual.VirtualCluster;
-import io.quorate.node.virtual.VirtualNode;
-import io.quorate.node.virtual.VirtualRecovery;
+import static io.quorate.node.virtual.VirtualCluster.plain;
+import static io.quorate.node.virtual.queues.QueuedPartition.PARTITION;
+import static io.quorate.node.virtual.queues.QueuedPartition.QUEUE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import io.quorate.node.replication.queue.Settlement.Action;
-import io.quorate.node.replication.queue.Row.State;
-import java.util.SplittableRandom;
-import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
-import java.lang.management.ManagementFactory;
 
-import io.quorate.node.virtual.VirtualCluster.Answer;
-import static io.quorate.node.virtual.VirtualCluster.plain;
 import io.quorate.node.api.Refusal.Reason;
-
-import static io.quorate.node.virtual.queues.QueuedPartition.PARTITION;
-import static io.quorate.node.virtual.queues.QueuedPartition.QUEUE;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.base.OpenBatch;
+import io.quorate.node.replication.queue.DeadRecords;
+import io.quorate.node.replication.queue.Delivery;
+import io.quorate.node.replication.queue.LockRequest;
+import io.quorate.node.replication.queue.QueueCopy;
+import io.quorate.node.replication.queue.QueueFigures;
+import io.quorate.node.replication.queue.QueueRules;
+import io.quorate.node.replication.queue.Settlement;
+import io.quorate.node.replication.queue.Settlement.Action;
+import io.quorate.node.virtual.ArchivedCluster;
+import io.quorate.node.virtual.CompactedTopic;
+import io.quorate.node.virtual.KeyedTopic;
+import io.quorate.node.virtual.TransactionalWriter;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualCluster.Answer;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.VirtualRecovery;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.Compression;
+import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordHeader;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.LongStream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 
 @DisplayName("A queue in its partition")
 class PartitionQueueTest {
@@ -77,7 +70,12 @@ class PartitionQueueTest {
 
     private static Delivery has(Delivery delivery, long... offsets) {
         List<Long> expected = LongStream.of(offsets).boxed().toList();
-        assertEquals(expected, delivery.ranges().stream().flatMap(range -> LongStream.rangeClosed(range.firstOffset(), range.lastOffset()).boxed()).toList());
+        assertEquals(
+                expected,
+                delivery.ranges().stream()
+                        .flatMap(range -> LongStream.rangeClosed(range.firstOffset(), range.lastOffset())
+                                .boxed())
+                        .toList());
         assertEquals(expected, offsetsOf(delivery.batches()));
         return delivery;
     }
@@ -85,7 +83,12 @@ class PartitionQueueTest {
     private static Payload scheduled(int count, long millis) {
         RecordBatchBuilder batch = RecordBatchBuilder.version2(0, new BatchCompressor(Compression.GZIP));
         for (int i = 0; i < count; i++) {
-            batch.append(1, null, new byte[100], List.of(new RecordHeader("quorate.not-before", Long.toString(millis).getBytes(UTF_8))));
+            batch.append(
+                    1,
+                    null,
+                    new byte[100],
+                    List.of(new RecordHeader(
+                            "quorate.not-before", Long.toString(millis).getBytes(UTF_8))));
         }
         batch.compress();
         return Payload.wrap(batch.build(0, 0, 0));
@@ -119,7 +122,8 @@ class PartitionQueueTest {
     }
 
     @Test
-    @DisplayName("keeps the order of a key through a release, and locks its next record in the entry that accepts the last")
+    @DisplayName(
+            "keeps the order of a key through a release, and locks its next record in the entry that accepts the last")
     void order() {
         start(1, new QueueRules(HOUR, 2_000, 0, 300, 300, true, true));
         queue.append(KeyedTopic.batch(1, 0, 0, "a=0", "a=1", "b=2", "b=3", "c=4"));
@@ -168,7 +172,12 @@ class PartitionQueueTest {
         cluster.run(1);
         Answer<?> acceptance = queue.sendSettle(kept.settlements(Action.ACCEPT));
         cluster.run(1);
-        List<Answer<?>> answers = List.of(renewal, acceptance, queue.sendSettle(kept.settlements(Action.ACCEPT)), queue.sendLock(1), queue.watch());
+        List<Answer<?>> answers = List.of(
+                renewal,
+                acceptance,
+                queue.sendSettle(kept.settlements(Action.ACCEPT)),
+                queue.sendLock(1),
+                queue.watch());
         answers.forEach(answer -> assertTrue(queue.await(answer).refusal().retryMayHelp(true)));
 
         assertEquals(List.of(new Delivery.Range(1, 2, 1)), queue.awaitLock(9).ranges());
@@ -190,7 +199,9 @@ class PartitionQueueTest {
         queue.await(queue.sendSettle(List.of(new Settlement(1, last.lock(), 1, 1, Action.RELEASE, -1, "why"))));
 
         assertTrue(queue.deathNotices > 0);
-        assertEquals(List.of(new DeadRecords.Dead(1, 4, DeadRecords.Cause.EXHAUSTED, "why")), queue.dead().records());
+        assertEquals(
+                List.of(new DeadRecords.Dead(1, 4, DeadRecords.Cause.EXHAUSTED, "why")),
+                queue.dead().records());
         assertEquals(List.of(1L), offsetsOf(queue.dead().batches()));
         queue.<Boolean>ask((partitions, answer) -> partitions.dropDead(queue.name, QUEUE, 1, List.of(1L), answer));
         assertEquals(0, queue.figures().lag());
@@ -202,20 +213,23 @@ class PartitionQueueTest {
     void undecodable() {
         start(1, PLAIN);
         byte[] bytes = KeyedTopic.batch(1, 0, 0, "a=b").array();
-// The record claims a header that it lacks. The batch's checksum, at byte 17, covers all after it.
-bytes[bytes.length - 1] = 2;
-CRC32C checksum = new CRC32C();
-checksum.update(bytes, 21, bytes.length - 21);
-ByteBuffer.wrap(bytes).putInt(17, (int) checksum.getValue());
+        // The record claims a header that it lacks. The batch's checksum, at byte 17, covers all after it.
+        bytes[bytes.length - 1] = 2;
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes, 21, bytes.length - 21);
+        ByteBuffer.wrap(bytes).putInt(17, (int) checksum.getValue());
         queue.append(Payload.wrap(bytes));
         queue.append(plain("b"));
 
         has(queue.lock(9), 1);
-        assertEquals(new DeadRecords(1, List.of(new DeadRecords.Dead(0, 0, DeadRecords.Cause.UNDECODABLE, "")), List.of()), queue.dead());
+        assertEquals(
+                new DeadRecords(1, List.of(new DeadRecords.Dead(0, 0, DeadRecords.Cause.UNDECODABLE, "")), List.of()),
+                queue.dead());
     }
 
     @Test
-    @DisplayName("stops at scheduled records without room, passes them with more, delivers them on time, and returns the room")
+    @DisplayName(
+            "stops at scheduled records without room, passes them with more, delivers them on time, and returns the room")
     void schedulesAndRoom() {
         start(1, PLAIN);
         queue.maxRoom = QueueCopy.MIN_ROOM;
@@ -240,7 +254,7 @@ ByteBuffer.wrap(bytes).putInt(17, (int) checksum.getValue());
     void transactions() {
         start(1, PLAIN);
         TransactionalWriter writer = new TransactionalWriter(cluster, "writer");
-        writer.write(PARTITION, "aborted");
+        writer.write(PARTITION, "a=aborted");
         queue.append(plain("plain"));
         Answer<Boolean> woken = queue.watch();
         has(queue.lock(9));
@@ -276,7 +290,10 @@ ByteBuffer.wrap(bytes).putInt(17, (int) checksum.getValue());
     @Test
     @DisplayName("trims the records that all queues in retention.queues have finished, and none while one is missing")
     void retention() {
-        start(VirtualCluster.started(1), TopicSettings.DEFAULT.with(TopicSetting.RETENTION_QUEUES, "jobs,missing"), PLAIN);
+        start(
+                VirtualCluster.started(1),
+                TopicSettings.DEFAULT.with(TopicSetting.RETENTION_QUEUES, "jobs,missing"),
+                PLAIN);
         queue.append(plain("done", "held", "done"));
         queue.settle(queue.lock(1), Action.ACCEPT);
         queue.lock(1);
@@ -284,7 +301,8 @@ ByteBuffer.wrap(bytes).putInt(17, (int) checksum.getValue());
         cluster.run(3_000);
         assertEquals(0, VirtualCluster.marks(queue.leader(), PARTITION).lowWatermark());
 
-        cluster.alter(PARTITION.topic(), TopicSettings.Change.NONE.with(TopicSetting.RETENTION_QUEUES, QUEUE), 0).value();
+        cluster.alter(PARTITION.topic(), TopicSettings.Change.NONE.with(TopicSetting.RETENTION_QUEUES, QUEUE), 0)
+                .value();
         cluster.run(3_000);
 
         assertEquals(1, VirtualCluster.marks(queue.leader(), PARTITION).lowWatermark());
@@ -377,7 +395,8 @@ ByteBuffer.wrap(bytes).putInt(17, (int) checksum.getValue());
         long reserve = VirtualCluster.DISK.criticalFreeBytes();
         cluster.node(1).disk().leaveFree(reserve - 1);
         cluster.run(2_000);
-        assertEquals(Reason.DISK_FULL, cluster.append(PARTITION, plain("c")).refusal.reason());
+        assertEquals(
+                Reason.DISK_FULL, cluster.append(PARTITION, plain("c")).refusal.reason());
         assertTrue(queue.settle(has(queue.lock(1), 0), Action.ACCEPT));
 
         cluster.node(1).disk().leaveFree(reserve / 2);
@@ -387,5 +406,30 @@ ByteBuffer.wrap(bytes).putInt(17, (int) checksum.getValue());
         cluster.node(1).disk().leaveFree(100 * reserve);
         cluster.run(2_000);
         has(queue.lock(1), 1);
+    }
+
+    @Test
+    @DisplayName("takes under 3 KiB of its leader's heap, apart from its rows")
+    void memoryOfPairs() {
+        start(1, PLAIN);
+        queue.append(plain("a"));
+        long before = heapBytes();
+
+        for (int i = 0; i < 5_000; i++) {
+            queue.others.add(new QueueCopy("q" + i, 1, 0, 0, QueueCopy.MIN_ROOM, 0, PLAIN));
+        }
+        queue.version++;
+        queue.figures();
+
+        long bytes = (heapBytes() - before) / queue.others.size();
+        assertTrue(bytes < 3 << 10, bytes + " bytes");
+        assertEquals(
+                5_001,
+                queue.leader().sources().reports().queues(queue.name.groupId()).size());
+    }
+
+    private static long heapBytes() {
+        System.gc();
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
     }
 }

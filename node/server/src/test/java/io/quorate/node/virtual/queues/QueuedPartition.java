@@ -1,42 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.queues;
 
-import java.util.function.BiConsumer;
-import io.quorate.node.virtual.CompactedTopic;
-import java.util.function.Consumer;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.hosting.Partitions;
 import io.quorate.node.replication.queue.DeadRecords;
 import io.quorate.node.replication.queue.Delivery;
-import io.quorate.node.replication.group.GroupName;
-import java.util.List;
 import io.quorate.node.replication.queue.LockRequest;
-import io.quorate.node.replication.hosting.Partitions;
-import io.quorate.raft.log.Payload;
 import io.quorate.node.replication.queue.QueueCopy;
 import io.quorate.node.replication.queue.QueueFigures;
 import io.quorate.node.replication.queue.QueueRegistry;
 import io.quorate.node.replication.queue.QueueRules;
-import io.quorate.node.api.Result;
 import io.quorate.node.replication.queue.Settlement;
-import io.quorate.node.api.TopicPartition;
-import io.quorate.node.api.TopicSettings;
-import io.quorate.node.virtual.VirtualCluster;
-import io.quorate.node.virtual.VirtualNode;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import io.quorate.node.replication.queue.Settlement.Action;
-import io.quorate.node.replication.queue.Row.State;
-import java.util.SplittableRandom;
-import java.util.HexFormat;
-import java.lang.management.ManagementFactory;
-
+import io.quorate.node.virtual.CompactedTopic;
+import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
-import static io.quorate.node.virtual.VirtualCluster.plain;
-import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.raft.log.Payload;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** One queue on one partition, used through {@link Partitions}. It stands in for the registry, so a test sets room and versions. */
 final class QueuedPartition implements QueueRegistry {
@@ -46,6 +37,7 @@ final class QueuedPartition implements QueueRegistry {
     final VirtualCluster cluster;
     final CompactedTopic topic;
     final GroupName name;
+    final List<QueueCopy> others = new ArrayList<>();
     QueueCopy copy;
     long version = 1;
     int maxRoom = QueueCopy.MAX_ROOM;
@@ -78,13 +70,22 @@ final class QueuedPartition implements QueueRegistry {
 
     @Override
     public List<QueueCopy> queuesOf(GroupName partition) {
-        return partition.equals(name) ? List.of(copy) : List.of();
+        return partition.equals(name)
+                ? Stream.concat(Stream.of(copy), others.stream()).toList()
+                : List.of();
     }
 
     @Override
     public void askForRoom(GroupName partition, QueueCopy known, int rows) {
         if (known.equals(copy) && Math.min(rows, maxRoom) != copy.room()) {
-            copy = new QueueCopy(QUEUE, copy.epoch(), copy.startOffset(), copy.startGeneration(), Math.min(rows, maxRoom), copy.grant() + 1, copy.rules());
+            copy = new QueueCopy(
+                    QUEUE,
+                    copy.epoch(),
+                    copy.startOffset(),
+                    copy.startGeneration(),
+                    Math.min(rows, maxRoom),
+                    copy.grant() + 1,
+                    copy.rules());
             version++;
         }
     }
@@ -118,7 +119,8 @@ final class QueuedPartition implements QueueRegistry {
     }
 
     Answer<Delivery> sendLock(int maxRecords) {
-        return send((partitions, answer) -> partitions.lock(name, new LockRequest(QUEUE, maxRecords, 1 << 20, 0, false), answer));
+        return send((partitions, answer) ->
+                partitions.lock(name, new LockRequest(QUEUE, maxRecords, 1 << 20, 0, false), answer));
     }
 
     Delivery lock(int maxRecords) {
@@ -151,7 +153,8 @@ final class QueuedPartition implements QueueRegistry {
     }
 
     QueueFigures figures() {
-        return this.<List<QueueFigures>>ask((partitions, answer) -> partitions.syncQueues(name, answer)).get(0);
+        return this.<List<QueueFigures>>ask((partitions, answer) -> partitions.syncQueues(name, answer))
+                .get(0);
     }
 
     long appliedIndex() {
