@@ -56,7 +56,7 @@ public interface QueueRegistry {
     /**
      * Asks to change a queue's room to this many rows, or to as many as are free. The registry must ignore the question unless
      * epoch and grant are still the known ones, because a late return would take room that is in use again. The leader repeats the
-     * question at each housekeeping.
+     * question while it has no new grant.
      */
     void askForRoom(GroupName partition, QueueCopy known, int rows);
 }

@@ -132,7 +132,7 @@ class QueueModelTest {
                 return;
             }
             Receipt receipt = receipts.get(Math.max(0, receipts.size() - 1 - random.nextInt(4)));
-            Action action = Action.values()[random.nextInt(Action.values().length)];
+            Action action = List.of(Action.values()).get(random.nextInt(Action.values().length));
             Job job = jobs.get(receipt.offset);
             boolean holds = job != null && job.lock == receipt.lock;
             boolean isRetry = job == null

@@ -409,6 +409,22 @@ class PartitionQueueTest {
     }
 
     @Test
+    @DisplayName("hides no record from a plain reader behind a long run of its commands")
+    void plainReader() {
+        start(1, PLAIN);
+        queue.append(plain("a"));
+        VirtualCluster.Collected reader = VirtualCluster.open(queue.leader(), PARTITION, VirtualCluster.follow(0));
+        for (int i = 0; i < 2_000; i++) {
+            queue.sendSettle(queue.lock(1).settlements(Action.RELEASE));
+        }
+
+        queue.append(plain("b"));
+
+        cluster.await("the second record", () -> reader.entries.size() == 2);
+        assertEquals(List.of(plain("a"), plain("b")), reader.batches());
+    }
+
+    @Test
     @DisplayName("takes under 3 KiB of its leader's heap, apart from its rows")
     void memoryOfPairs() {
         start(1, PLAIN);
