@@ -19,14 +19,18 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.Status;
+import io.quorate.node.queues.work.Receipt;
 import io.quorate.v1.ClusterServiceGrpc;
+import io.quorate.v1.CreateQueueRequest;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.IssuerServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.NamespaceServiceGrpc;
+import io.quorate.v1.QueueServiceGrpc;
 import io.quorate.v1.SearchServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
+import io.quorate.v1.Settlements;
 import io.quorate.v1.TopicServiceGrpc;
 import io.quorate.v1.TransactionServiceGrpc;
 import java.nio.file.Path;
@@ -99,6 +103,19 @@ class GrpcListsTest {
         row("GetOffsets topics", 1_000, "group: 'readers' topics: 'orders'");
         row("Reset targets", 12_000, "group: 'readers' targets { topic: 'orders' start: true }");
         row("DeleteOffsets topics", 1_000, "group: 'readers' topics: 'orders'");
+        for (String list : List.of("accept", "release", "reject", "renew", "hand_back")) {
+            row("Receive settle." + list, 2_000, "queue: 'workers' wait_ms: 0");
+            row("Settle settle." + list, 2_000, "queue: 'workers'");
+        }
+        row("CreateQueue topics", 10_000, "queue: 'new'");
+        row(
+                "CreateQueue settings",
+                100,
+                "queue: 'other' topics: 'orders' settings { key: 'queue.order' value: 'key' }");
+        row("AlterQueue settings", 100, "queue: 'workers' settings { key: 'queue.backoff.ms' value: '10' }");
+        row("AlterQueue add_topics", 10_000, "queue: 'workers' add_topics: 'orders'");
+        row("AlterQueue remove_topics", 10_000, "queue: 'workers'");
+        row("ResetQueue targets", 10_000, "queue: 'workers' targets { topic: 'orders' start: true }");
         row("CreateTopic settings", 100, "topic: 'new' settings { key: 'retention.ms' value: '1000' }");
         row("CreateTopic assignments", 1_000, "topic: 'new' assignments { node_ids: 1 }");
         row("CreateTopic assignments.node_ids", 9, "topic: 'new' assignments { node_ids: 1 }");
@@ -150,6 +167,11 @@ class GrpcListsTest {
         channel = Grpc.newChannelBuilder(node.clientAddress, InsecureChannelCredentials.create())
                 .maxInboundMessageSize(16 << 20)
                 .build();
+        QueueServiceGrpc.newBlockingStub(channel)
+                .createQueue(CreateQueueRequest.newBuilder()
+                        .setQueue("workers")
+                        .addTopics(TimedNode.TOPIC)
+                        .build());
     }
 
     @AfterAll
@@ -166,6 +188,7 @@ class GrpcListsTest {
                         SearchServiceGrpc.getServiceDescriptor(),
                         GroupServiceGrpc.getServiceDescriptor(),
                         TransactionServiceGrpc.getServiceDescriptor(),
+                        QueueServiceGrpc.getServiceDescriptor(),
                         TopicServiceGrpc.getServiceDescriptor(),
                         NamespaceServiceGrpc.getServiceDescriptor(),
                         ClusterServiceGrpc.getServiceDescriptor(),
@@ -249,7 +272,10 @@ class GrpcListsTest {
     /** A message gets the number in its first field. */
     private static Object numbered(Object model, FieldDescriptor field, int number) {
         return switch (field.getJavaType()) {
-            case STRING -> TimedNode.name(number);
+            case STRING ->
+                field.getContainingType().equals(Settlements.getDescriptor())
+                        ? new Receipt(1, number, 1, 1).text()
+                        : TimedNode.name(number);
             case BYTE_STRING -> ByteString.copyFromUtf8(TimedNode.name(number));
             case INT -> (Object) (number + 1);
             case LONG -> (Object) (number + 1L);

@@ -13,7 +13,11 @@ import com.google.protobuf.Message;
 import com.google.rpc.ErrorInfo;
 import io.grpc.MethodDescriptor;
 import io.quorate.node.testing.AnyCall;
+import io.quorate.v1.CreateQueueRequest;
+import io.quorate.v1.DeleteQueueRequest;
 import io.quorate.v1.InspectionServiceGrpc;
+import io.quorate.v1.QueueServiceGrpc;
+import io.quorate.v1.ReceiveRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class AbsurdRequestsTest {
     private static final String TOPIC = "demo";
+    private static final String QUEUE = "workers";
 
     /** Limit for the depth of nested messages. */
     private static final int DEEPEST = 3;
@@ -50,6 +55,11 @@ class AbsurdRequestsTest {
         cluster = new ServerCluster(root, 1);
         cluster.startAll();
         cluster.createTopic(TOPIC, 1);
+        QueueServiceGrpc.newBlockingStub(cluster.channel(1))
+                .createQueue(CreateQueueRequest.newBuilder()
+                        .setQueue(QUEUE)
+                        .addTopics(TOPIC)
+                        .build());
     }
 
     @AfterAll
@@ -108,11 +118,20 @@ class AbsurdRequestsTest {
         return all;
     }
 
-    /** Names a group or an existing topic, because the node would otherwise not check the remaining fields. */
+    /** Names a group, or an existing queue or topic, because the node would otherwise not check the remaining fields. */
     private static Message named(Message prototype) {
         FieldDescriptor group = prototype.getDescriptorForType().findFieldByName("group");
         if (group != null) {
             return prototype.toBuilder().setField(group, "readers").build();
+        }
+        if (prototype instanceof ReceiveRequest receive) {
+            return receive.toBuilder().setQueue(QUEUE).setWaitMs(0).build();
+        }
+        FieldDescriptor queue = prototype.getDescriptorForType().findFieldByName("queue");
+        if (queue != null) {
+            return prototype.toBuilder()
+                    .setField(queue, prototype instanceof DeleteQueueRequest ? "other" : QUEUE)
+                    .build();
         }
         FieldDescriptor transaction = prototype.getDescriptorForType().findFieldByName("transactional_id");
         if (transaction != null) {

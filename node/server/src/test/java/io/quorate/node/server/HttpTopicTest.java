@@ -82,6 +82,37 @@ class HttpTopicTest {
     }
 
     @Test
+    @DisplayName("takes records that a queue's worker then receives and settles with two requests")
+    void queue() throws Exception {
+        String queue = "/v1/queues/mail";
+        http.post(create("jobs", 1), "{'records':[{'value':'a'},{'value':'b'}]}");
+        assertEquals(
+                "jobs",
+                http.post("/v1/queues", "{'queue':'mail','topics':['jobs']}").at("queue.topics.0"));
+
+        Answer first = http.post(queue + "/receive", "");
+        String receipt = "['" + first.at("records.0.receipt") + "']";
+        assertEquals(
+                200, http.post(queue + "/settle", "{'accept':" + receipt + "}").status());
+
+        assertEquals(List.of("a", "30000"), List.of(first.at("records.0.value"), first.at("lockMs")));
+        assertEquals(
+                "409 LOCK_LOST",
+                http.post(queue + "/settle", "{'renew':" + receipt + "}").refusal());
+        assertEquals(
+                "LOCK_LOST",
+                http.post(queue + "/receive", "{'renew':" + receipt + "}").at("failed.0.refusal.reason"));
+        assertEquals(
+                "1", http.post(queue + "/reset", "{'targets':[{'offset':1}]}").at("starts.0.offset"));
+        assertEquals("b", http.post(queue + "/receive", "").at("records.0.value"));
+        http.ask("PATCH", queue, "{'settings':{'queue.backoff.ms':'2s'}}");
+        assertTrue(http.get(queue).body().contains("\"queue.backoff.ms\":\"2000\""));
+        assertEquals("mail", http.get("/v1/queues").at("queues.0.name"));
+        assertEquals(200, http.ask("DELETE", queue, "").status());
+        assertEquals("404 UNKNOWN_QUEUE", http.post(queue + "/receive", "").refusal());
+    }
+
+    @Test
     @DisplayName("stores any JSON as it is written, and a string without its quotes")
     void anyJson() throws Exception {
         String records = create("json", 1);

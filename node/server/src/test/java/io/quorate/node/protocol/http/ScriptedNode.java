@@ -25,9 +25,11 @@ import io.quorate.node.protocol.http.exchange.Backend;
 import io.quorate.node.protocol.http.exchange.HttpLimits;
 import io.quorate.node.protocol.http.exchange.HttpOptions;
 import io.quorate.node.protocol.http.exchange.HttpTls;
+import io.quorate.node.protocol.plugin.Plugin;
 import io.quorate.node.protocol.port.RefusedHandshake;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.server.NettyEventLoop;
+import io.quorate.node.server.features.Plugins;
 import io.quorate.v1.SecurityMode;
 import io.quorate.v1.WhoAmIRequest;
 import io.quorate.v1.WhoAmIResponse;
@@ -217,7 +219,7 @@ final class ScriptedNode implements Backend, AutoCloseable {
 
     @Override
     public Calls calls() {
-        return Calls.of(features -> {});
+        return Plugin.callsOf(Plugins.ALL);
     }
 
     @Override

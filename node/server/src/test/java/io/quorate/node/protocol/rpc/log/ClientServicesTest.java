@@ -972,8 +972,8 @@ class ClientServicesTest {
             List<String> asked = new ArrayList<>();
             AnyCall.methods()
                     .filter(method -> namesTopic(AnyCall.request(method).getDescriptorForType()))
-                    // A coordinator looks its topics up itself.
-                    .filter(method -> !method.getServiceName().endsWith("GroupService"))
+                    // Groups and queues look their topics up themselves.
+                    .filter(method -> !method.getServiceName().matches(".*(Group|Queue)Service"))
                     // Lanes are refused by a message instead of a status.
                     .filter(method -> !method.getBareMethodName().startsWith("Multi"))
                     .filter(method -> !changes.contains(method.getBareMethodName()))
