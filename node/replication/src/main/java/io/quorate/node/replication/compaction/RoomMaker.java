@@ -51,6 +51,7 @@ public final class RoomMaker {
     private Retention retention = new Retention(0, 0);
     private boolean isTiered;
     private boolean makesPacks;
+private boolean isWorkedOff;
     private long pushedOutOffset;
 
     /** The next look is due when the replica has applied this much. */
@@ -78,7 +79,8 @@ public final class RoomMaker {
         retention = Retention.of(settings);
         isTiered = settings.isTiered();
         makesPacks = isTiered || settings.isCompacted();
-        pushedOutOffset = isTiered ? pushedOutOffset : 0;
+        isWorkedOff = !settings.retentionQueues().isEmpty();
+pushedOutOffset = isTiered ? pushedOutOffset : 0;
     }
 
     public void onApplied() {
@@ -97,7 +99,7 @@ public final class RoomMaker {
     }
 
     private boolean canFree() {
-        return (makesPacks || retention.bytes() > 0 || retention.millis() > 0 || replica.keepFromOffset() > 0)
+        return (makesPacks || isWorkedOff || retention.bytes() > 0 || retention.millis() > 0 || replica.keepFromOffset() > 0)
                 && !partition.isStopped()
                 && replica.isRunning()
                 && !replica.isBeingReplaced();

@@ -200,14 +200,19 @@ final class LedQueues {
         }
     }
 
-    /** Trims the records that all these queues have finished. A trim to the end seals a segment, so trims keep a distance. */
+    /** Trims the records that all these queues have finished. A trim to the end seals a segment, so trims keep a distance unless they free one. */
     void trimFinished(List<String> names) {
         long offset = names.stream().mapToLong(this::finishedOffset).min().orElse(0);
-        if (offset > term.log().startOffset() && term.monotonicMillis() >= nextTrimMillis) {
+        if (offset > term.log().startOffset() && (term.monotonicMillis() >= nextTrimMillis || freesSegment(offset))) {
             nextTrimMillis = term.monotonicMillis() + term.tuning().patienceMillis();
             term.partition().trim(offset, trimmed -> {});
         }
     }
+
+private boolean freesSegment(long offset) {
+return term.partition().replica().store().segments().stream()
+.anyMatch(segment -> segment.isSealed() && segment.nextOffset() > term.log().startOffset() && segment.nextOffset() <= offset);
+}
 
     /** Only committed progress counts, because a trim can overtake this leader's changes. A missing queue keeps everything. */
     private long finishedOffset(String name) {

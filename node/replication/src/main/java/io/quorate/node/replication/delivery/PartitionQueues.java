@@ -60,7 +60,14 @@ public final class PartitionQueues implements PartitionReplica.Observer {
                         || !partition.queues().isEmpty()
                         || !node.registry().queuesOf(partition.name()).isEmpty())) {
             lead().housekeep();
-            lead().trimFinished(settings.retentionQueues());
+            trimFinished(settings);
+}
+}
+
+/** Applies {@code retention.queues}. */
+public void trimFinished(TopicSettings settings) {
+if (led != null && partition.replica().isReadyLeader()) {
+led.trimFinished(settings.retentionQueues());
         }
     }
 

@@ -170,7 +170,8 @@ final class HostedPartition implements HostedReplica {
         if (keeper != null) {
             keeper.hasten();
         }
-        partition.applyRetention();
+        queues.trimFinished(settings);
+partition.applyRetention();
     }
 
     @Override

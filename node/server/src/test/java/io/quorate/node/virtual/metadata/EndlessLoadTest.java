@@ -3,6 +3,7 @@ package io.quorate.node.virtual.metadata;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,9 +23,11 @@ import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.usage.UsageMeter;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.disk.DiskLimits;
+import io.quorate.node.replication.queue.Settlement;
 import io.quorate.node.testing.MemoryBucket;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.WorkedQueue;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.RecordBatchBuilder;
@@ -54,7 +57,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @DisplayName("Under an endless load")
 class EndlessLoadTest {
     private static final String TOPIC = "shop.load";
-    private static final int BATCH_BYTES = 40_000;
+    private static final String QUEUE = "shop.work";
+private static final int BATCH_BYTES = 40_000;
     private static final int BATCH_MILLIS = 40;
     private static final int BATCHES = 260;
 
@@ -90,6 +94,10 @@ class EndlessLoadTest {
         AGED_TABLE,
         /** Its reader trims it, as Kafka Streams does. */
         TRIMMED,
+/** A queue works it off, and {@code retention.queues} deletes the finished records. */
+WORKED,
+/** It has a queue whose worker holds one record, and never finishes it. */
+SIZED_STUCK,
         TABLE,
         TABLES,
         /** Its dirty ratio alone would never start a second sweep. */
@@ -103,7 +111,8 @@ class EndlessLoadTest {
 
         TopicSettings settings() {
             return switch (this) {
-                case SIZED -> BY_SIZE;
+                case SIZED, SIZED_STUCK -> BY_SIZE;
+case WORKED -> PLAIN.with(TopicSetting.RETENTION_QUEUES, QUEUE);
                 case SIZED_TABLE -> alsoCompacted(BY_SIZE);
                 case SIZED_TIERED -> tiered(BY_SIZE);
                 case AGED -> BY_AGE;
@@ -132,6 +141,7 @@ class EndlessLoadTest {
     private final MemoryBucket bucket = new MemoryBucket("memory://load");
     private VirtualCluster cluster;
     private Kind kind;
+private WorkedQueue queue;
     private List<Long> groupIds;
     private int written;
     private long peakBytes;
@@ -186,6 +196,9 @@ class EndlessLoadTest {
                 .map(partition -> partition.groupId())
                 .toList();
         cluster.awaitLastingLeaders();
+if (kind == Kind.WORKED || kind == Kind.SIZED_STUCK) {
+queue = new WorkedQueue(cluster, QUEUE, new TopicPartition(TOPIC, 0)).created();
+}
         if (bound == Bound.DISK) {
             cluster.all().forEach(node -> node.disk()
                     .leaveFree(node.sources().node().disk().space().requiredBytes()
@@ -240,7 +253,12 @@ class EndlessLoadTest {
             if (kind == Kind.TRIMMED && written > LIVE_BATCHES && written % 5 == 0) {
                 cluster.trim(partition, written - LIVE_BATCHES + 5).value();
             }
-            cluster.run(BATCH_MILLIS);
+            if (kind == Kind.WORKED && written % 5 == 0) {
+assertTrue(queue.settle(queue.lock(LIVE_BATCHES), Settlement.Action.ACCEPT));
+} else if (kind == Kind.SIZED_STUCK && written == 0) {
+assertFalse(queue.lock(1).isEmpty());
+}
+cluster.run(BATCH_MILLIS);
             cluster.running().forEach(node -> peakBytes = Math.max(peakBytes, storedBytes(node)));
         }
         return null;
@@ -290,7 +308,9 @@ class EndlessLoadTest {
         if (kind.settings().get(TopicSetting.RETENTION_BYTES) > 0) {
             // The headers of the batches count too.
             assertTrue(written - lowWatermark() >= LIVE_BATCHES - 1, "starts at " + lowWatermark());
-        } else if (kind != Kind.TRIMMED && kind.settings().get(TopicSetting.RETENTION_MS) == 0) {
+        } else if (kind == Kind.WORKED) {
+assertEquals(0, queue.figures().totals().lost());
+} else if (kind != Kind.TRIMMED && kind.settings().get(TopicSetting.RETENTION_MS) == 0) {
             assertEquals(0, lowWatermark());
         }
     }
