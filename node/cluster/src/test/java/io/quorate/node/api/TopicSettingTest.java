@@ -99,6 +99,8 @@ class TopicSettingTest {
         long bytes = TopicSetting.all().values().stream()
                 // A topic has a limit or the inherited one, whose name is longer.
                 .filter(row -> row.inherited().isEmpty())
+                // It counts as a long list at any length.
+                .filter(row -> !row.equals(TopicSetting.RETENTION_QUEUES))
                 .mapToLong(row -> framingBytes
                         + row.name().length()
                         + switch (row.type().kind()) {

@@ -367,7 +367,8 @@ public final class ConfigKeys {
             "queues.max_rows",
             integer(0, 100_000_000),
             RoomLedger.DEFAULT_CLUSTER_ROWS,
-            "The [extra rows](limits.md#rows) of all queues of the cluster. Give all nodes the same value.");
+            "The [extra rows](limits.md#rows) of all queues of the cluster. Each takes about " + RoomLedger.ROW_BYTES
+                    + " bytes of heap. Give all nodes the same value.");
 
     static final ConfigKey<Integer> IO_LOOPS = derived(
             "threads.io_loops",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.config;
 
+import io.quorate.node.cluster.queue.RoomLedger;
 import io.quorate.node.text.ByteSize;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,11 +76,17 @@ public record NodeMemory(long totalBytes, long heapBytes, long directBytes, Stri
         warning().ifPresent(warnings::add);
         long tail = config.settings().maxTailBytes();
         long inflight = config.settings().maxInflightBytes();
+        int rows = NodeConfig.maxQueueRows(config.configuration());
         if (tail + inflight >= heapBytes) {
             warnings.add(named(ConfigKeys.MAX_TAIL_BYTES, tail) + " and "
                     + named(ConfigKeys.MAX_INFLIGHT_BYTES, inflight)
                     + " do not fit into " + ByteSize.format(heapBytes) + " of heap, so a heavy load may end this node;"
                     + " lower them, or raise QUORATE_MEMORY or QUORATE_HEAP");
+        } else if (tail + inflight + (long) rows * RoomLedger.ROW_BYTES >= heapBytes) {
+            warnings.add(
+                    ConfigKeys.QUEUE_ROWS.name() + " (" + rows + " of " + RoomLedger.ROW_BYTES
+                            + " bytes) does not fit into " + ByteSize.format(heapBytes)
+                            + " of heap beside the budgets, so full queues may end this node; lower it, or raise QUORATE_MEMORY or QUORATE_HEAP");
         }
         long unread = config.maxUnreadBytes();
         if (unread + unread / 4 >= directBytes) {

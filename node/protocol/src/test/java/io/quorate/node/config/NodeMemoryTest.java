@@ -91,6 +91,11 @@ class NodeMemoryTest {
                         + " direct memory, so a heavy load may close connections; lower it, or raise QUORATE_MEMORY"
                         + " or QUORATE_DIRECT_MEMORY"),
                 warnings(memory("0", "384m", "16m")));
+        assertEquals(
+                List.of(
+                        "queues.max_rows (4000000 of 80 bytes) does not fit into 384MiB of heap beside the budgets, so full"
+                                + " queues may end this node; lower it, or raise QUORATE_MEMORY or QUORATE_HEAP"),
+                warnings(memory("0", "384m", "384m"), "queues.max_rows=4000000"));
     }
 
     @ParameterizedTest(name = "{0} with {1} of heap and {2} of direct memory")

@@ -4,9 +4,11 @@ package io.quorate.node.cluster.metadata;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.SettingType;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.NodeRecord.State;
 import io.quorate.node.feature.Feature;
+import io.quorate.raft.log.Payload;
 import java.util.Optional;
 
 /**
@@ -88,17 +90,24 @@ record TopicLimits(MetadataStateMachine registry, NodeTable nodes) {
         return all > MetadataLimits.MAX_LONG_SETTING_CHARS
                 ? Optional.of(Refusal.of(
                                 Reason.INVALID_ARGUMENT,
-                                "the lists of throttled replicas of all topics would have " + all
+                                "the lists of queues and of throttled replicas of all topics would have " + all
                                         + " characters, and may have " + MetadataLimits.MAX_LONG_SETTING_CHARS
-                                        + "; delete some, since they have no effect")
+                                        + "; delete some, since throttled replicas have no effect")
                         .with("field", "settings"))
                 : Optional.empty();
     }
 
     static long longChars(TopicSettings settings) {
-        return settings.given().values().stream()
-                .mapToLong(String::length)
-                .filter(chars -> chars > SettingType.MAX_CHARS)
+        return settings.given().entrySet().stream()
+                .mapToLong(setting -> longChars(setting.getKey(), setting.getValue()))
                 .sum();
+    }
+
+    /** The other short settings can fill their part of the snapshot, so a list of queues always counts, and in UTF-8. */
+    private static int longChars(String name, String value) {
+        if (name.equals(TopicSetting.RETENTION_QUEUES.name())) {
+            return Payload.utf8(name + value).size();
+        }
+        return value.length() > SettingType.MAX_CHARS ? value.length() : 0;
     }
 }

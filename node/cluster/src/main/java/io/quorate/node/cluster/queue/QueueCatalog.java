@@ -42,6 +42,9 @@ public final class QueueCatalog {
     /** Names the pairs in a sentence. */
     public static final String PAIRS = "pairs of a queue and a partition";
 
+    /** Bounds the registry's snapshot. */
+    private static final int MAX_TEXT_BYTES = 2 << 20;
+
     private static final long RETRY_MILLIS = 20;
 
     private final Function<String, List<Long>> groupIds;
@@ -50,6 +53,7 @@ public final class QueueCatalog {
     private final SortedMap<String, QueueDefinition> byName = new TreeMap<>();
     private final Map<String, SortedSet<String>> namesByTopic = new TreeMap<>();
     private long pairs;
+    private long textBytes;
     private long changes;
 
     /**
@@ -181,6 +185,7 @@ public final class QueueCatalog {
         QueueDefinition queue = new QueueDefinition(
                 name, named(name).map(QueueDefinition::id).orElse(epoch), epoch, define.settings(), topics);
         return whyNoPlace(name, topics.keySet())
+                .or(() -> whyTooLong(queue))
                 .<Result<QueueDefinition>>map(Result.Refused::new)
                 .orElse(new Result.Ok<>(queue));
     }
@@ -238,6 +243,7 @@ public final class QueueCatalog {
         remove(queue.name());
         byName.put(queue.name(), queue);
         pairs += queue.pairCount();
+        textBytes += queue.textBytes();
         queue.topics().keySet().forEach(topic -> namesByTopic
                 .computeIfAbsent(topic, first -> new TreeSet<>())
                 .add(queue.name()));
@@ -248,6 +254,7 @@ public final class QueueCatalog {
         QueueDefinition queue = byName.remove(name);
         if (queue != null) {
             pairs -= queue.pairCount();
+            textBytes -= queue.textBytes();
             queue.topics()
                     .keySet()
                     .forEach(topic -> namesByTopic.computeIfPresent(
@@ -318,6 +325,31 @@ public final class QueueCatalog {
                                         MAX_PAIRS)
                                 .stream())
                         .findFirst());
+    }
+
+    private Optional<Refusal> whyTooLong(QueueDefinition queue) {
+        long more = queue.textBytes()
+                - named(queue.name()).map(QueueDefinition::textBytes).orElse(0L);
+        if (more <= 0) {
+            return Optional.empty();
+        }
+        String things = "bytes in the names, topics and settings of queues";
+        String prefix = namespaces.get().prefixOf(queue.name());
+        return tooMany(
+                        "the cluster",
+                        textBytes + more,
+                        things,
+                        MAX_TEXT_BYTES,
+                        "delete queues, or settings that they do not need")
+                .or(() -> namespaces
+                        .get()
+                        .whyUnfair(
+                                prefix,
+                                () -> counts(QueueDefinition::textBytes).of(prefix) + more,
+                                textBytes + more,
+                                things,
+                                "the cluster",
+                                MAX_TEXT_BYTES));
     }
 
     private static Optional<Refusal> tooMany(String owner, long wanted, String things, int most, String cure) {

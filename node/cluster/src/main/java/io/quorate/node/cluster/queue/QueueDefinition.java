@@ -2,6 +2,8 @@
 package io.quorate.node.cluster.queue;
 
 import io.quorate.node.api.QueueSettings;
+import io.quorate.raft.log.Payload;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -49,6 +51,18 @@ public record QueueDefinition(
 
     long pairCount() {
         return topics.values().stream().mapToLong(List::size).sum();
+    }
+
+    /** The size of its name, its settings and its topics' names. Only the first may have other characters than ASCII. */
+    long textBytes() {
+        return Payload.utf8(name).size()
+                + Stream.of(
+                                topics.keySet(),
+                                settings.given().keySet(),
+                                settings.given().values())
+                        .flatMap(Collection::stream)
+                        .mapToLong(String::length)
+                        .sum();
     }
 
     public long extraRows() {

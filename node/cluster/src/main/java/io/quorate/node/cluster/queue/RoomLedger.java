@@ -20,7 +20,10 @@ import java.util.function.Supplier;
  * row, so these limits are what bounds its memory.
  */
 public final class RoomLedger {
-    public static final int DEFAULT_CLUSTER_ROWS = 1_000_000;
+    /** One node may have all rows, beside its other budgets in the smallest heap. */
+    public static final int DEFAULT_CLUSTER_ROWS = 250_000;
+    /** The heap of a row on a leader, with its places in the indexes of an ordered queue. */
+    public static final int ROW_BYTES = 80;
 
     /** Bounds a partition's snapshot. */
     public static final int MAX_ROWS_PER_PARTITION = 250_000;

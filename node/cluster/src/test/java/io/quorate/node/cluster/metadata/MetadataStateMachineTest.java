@@ -13,9 +13,11 @@ import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.KafkaAddresses;
 import io.quorate.node.api.KafkaListener;
+import io.quorate.node.api.QueueSettings;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.queue.QueueChange;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.feature.Feature;
 import io.quorate.raft.log.EntryId;
@@ -70,6 +72,10 @@ class MetadataStateMachineTest {
 
     static List<Change> changes() {
         return List.of(
+                new Change.Queues(new QueueChange.Define(
+                        "q", 0, QueueSettings.DEFAULT, List.of("a"), List.of(new QueueChange.Start(1, 2, 3)))),
+                new Change.Queues(new QueueChange.Resize(9, List.of(new QueueChange.Wish("q", 1, 2, 3, 4)))),
+                new Change.Queues(new QueueChange.Delete("q", 1)),
                 new Change.RegisterNode(
                         new NodeId(3),
                         "host:7402",

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.QueueSettings;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.Namespace;
@@ -17,15 +18,16 @@ import io.quorate.node.cluster.queue.QueueCatalog;
 import io.quorate.node.cluster.queue.QueueChange;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.queue.QueueDefinition.Pair;
-import io.quorate.node.cluster.queue.RoomLedger;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.feature.Feature;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -37,7 +39,7 @@ import org.junit.jupiter.api.Test;
 
 @DisplayName("The registry with queues")
 class QueueCatalogTest {
-    private static final int ROWS = RoomLedger.DEFAULT_CLUSTER_ROWS;
+    private static final int ROWS = 1_000_000;
 
     private final List<Outcome> outcomes = new ArrayList<>();
     private final MetadataStateMachine registry = new MetadataStateMachine((id, outcome) -> outcomes.add(outcome));
@@ -231,6 +233,30 @@ class QueueCatalogTest {
 
         IntStream.range(100, 10_000).forEach(i -> define("q" + i));
         assertRefused("10001 queues, the limit is 10000; delete some", apply(plan("more")));
+    }
+
+    @Test
+    @DisplayName("bounds the text of all queues, and counts each list of retention.queues as a long setting")
+    void text() {
+        String name = "ü".repeat(125);
+        IntStream.range(10_000, 18_224).forEach(i -> define(name + i));
+        assertRefused("the limit is 2097152; delete queues", apply(plan(name)));
+
+        apply(new QueueChange.Delete(name + 10_000, plan(name + 10_000).version()));
+        define(name);
+        assertEquals(18, TopicLimits.longChars(TopicSettings.DEFAULT.with(TopicSetting.RETENTION_QUEUES, "ü")));
+    }
+
+    @Test
+    @DisplayName("reads a change of level 4 from its stored bytes")
+    void storedBytes() {
+        Payload stored = Payload.wrap(HexFormat.of()
+                .parseHex("aa0116" + "0a14" + "0a0171" + "1005" + "1a020801" + "220174" + "2a06080110071803"));
+
+        assertEquals(
+                new Change.Queues(new QueueChange.Define(
+                        "q", 5, QueueSettings.DEFAULT, List.of("t"), List.of(new QueueChange.Start(1, 7, 3)))),
+                MetadataCodec.decode(stored).change());
     }
 
     @Test

@@ -51,7 +51,7 @@ public final class RoomMaker {
     private Retention retention = new Retention(0, 0);
     private boolean isTiered;
     private boolean makesPacks;
-private boolean isWorkedOff;
+    private boolean isWorkedOff;
     private long pushedOutOffset;
 
     /** The next look is due when the replica has applied this much. */
@@ -80,7 +80,7 @@ private boolean isWorkedOff;
         isTiered = settings.isTiered();
         makesPacks = isTiered || settings.isCompacted();
         isWorkedOff = !settings.retentionQueues().isEmpty();
-pushedOutOffset = isTiered ? pushedOutOffset : 0;
+        pushedOutOffset = isTiered ? pushedOutOffset : 0;
     }
 
     public void onApplied() {
@@ -99,7 +99,11 @@ pushedOutOffset = isTiered ? pushedOutOffset : 0;
     }
 
     private boolean canFree() {
-        return (makesPacks || isWorkedOff || retention.bytes() > 0 || retention.millis() > 0 || replica.keepFromOffset() > 0)
+        return (makesPacks
+                        || isWorkedOff
+                        || retention.bytes() > 0
+                        || retention.millis() > 0
+                        || replica.keepFromOffset() > 0)
                 && !partition.isStopped()
                 && replica.isRunning()
                 && !replica.isBeingReplaced();

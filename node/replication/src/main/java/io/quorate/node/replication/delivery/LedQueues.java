@@ -209,10 +209,12 @@ final class LedQueues {
         }
     }
 
-private boolean freesSegment(long offset) {
-return term.partition().replica().store().segments().stream()
-.anyMatch(segment -> segment.isSealed() && segment.nextOffset() > term.log().startOffset() && segment.nextOffset() <= offset);
-}
+    private boolean freesSegment(long offset) {
+        return term.partition().replica().store().segments().stream()
+                .anyMatch(segment -> segment.isSealed()
+                        && segment.nextOffset() > term.log().startOffset()
+                        && segment.nextOffset() <= offset);
+    }
 
     /** Only committed progress counts, because a trim can overtake this leader's changes. A missing queue keeps everything. */
     private long finishedOffset(String name) {

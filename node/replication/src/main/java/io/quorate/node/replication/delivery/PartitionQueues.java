@@ -61,13 +61,13 @@ public final class PartitionQueues implements PartitionReplica.Observer {
                         || !node.registry().queuesOf(partition.name()).isEmpty())) {
             lead().housekeep();
             trimFinished(settings);
-}
-}
+        }
+    }
 
-/** Applies {@code retention.queues}. */
-public void trimFinished(TopicSettings settings) {
-if (led != null && partition.replica().isReadyLeader()) {
-led.trimFinished(settings.retentionQueues());
+    /** Applies {@code retention.queues}. */
+    public void trimFinished(TopicSettings settings) {
+        if (led != null && partition.replica().isReadyLeader()) {
+            led.trimFinished(settings.retentionQueues());
         }
     }
 

@@ -171,7 +171,7 @@ final class HostedPartition implements HostedReplica {
             keeper.hasten();
         }
         queues.trimFinished(settings);
-partition.applyRetention();
+        partition.applyRetention();
     }
 
     @Override

@@ -58,7 +58,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class EndlessLoadTest {
     private static final String TOPIC = "shop.load";
     private static final String QUEUE = "shop.work";
-private static final int BATCH_BYTES = 40_000;
+    private static final int BATCH_BYTES = 40_000;
     private static final int BATCH_MILLIS = 40;
     private static final int BATCHES = 260;
 
@@ -94,10 +94,10 @@ private static final int BATCH_BYTES = 40_000;
         AGED_TABLE,
         /** Its reader trims it, as Kafka Streams does. */
         TRIMMED,
-/** A queue works it off, and {@code retention.queues} deletes the finished records. */
-WORKED,
-/** It has a queue whose worker holds one record, and never finishes it. */
-SIZED_STUCK,
+        /** A queue works it off, and {@code retention.queues} deletes the finished records. */
+        WORKED,
+        /** It has a queue whose worker holds one record, and never finishes it. */
+        SIZED_STUCK,
         TABLE,
         TABLES,
         /** Its dirty ratio alone would never start a second sweep. */
@@ -112,7 +112,7 @@ SIZED_STUCK,
         TopicSettings settings() {
             return switch (this) {
                 case SIZED, SIZED_STUCK -> BY_SIZE;
-case WORKED -> PLAIN.with(TopicSetting.RETENTION_QUEUES, QUEUE);
+                case WORKED -> PLAIN.with(TopicSetting.RETENTION_QUEUES, QUEUE);
                 case SIZED_TABLE -> alsoCompacted(BY_SIZE);
                 case SIZED_TIERED -> tiered(BY_SIZE);
                 case AGED -> BY_AGE;
@@ -141,7 +141,7 @@ case WORKED -> PLAIN.with(TopicSetting.RETENTION_QUEUES, QUEUE);
     private final MemoryBucket bucket = new MemoryBucket("memory://load");
     private VirtualCluster cluster;
     private Kind kind;
-private WorkedQueue queue;
+    private WorkedQueue queue;
     private List<Long> groupIds;
     private int written;
     private long peakBytes;
@@ -196,9 +196,9 @@ private WorkedQueue queue;
                 .map(partition -> partition.groupId())
                 .toList();
         cluster.awaitLastingLeaders();
-if (kind == Kind.WORKED || kind == Kind.SIZED_STUCK) {
-queue = new WorkedQueue(cluster, QUEUE, new TopicPartition(TOPIC, 0)).created();
-}
+        if (kind == Kind.WORKED || kind == Kind.SIZED_STUCK) {
+            queue = new WorkedQueue(cluster, QUEUE, new TopicPartition(TOPIC, 0)).created();
+        }
         if (bound == Bound.DISK) {
             cluster.all().forEach(node -> node.disk()
                     .leaveFree(node.sources().node().disk().space().requiredBytes()
@@ -254,11 +254,11 @@ queue = new WorkedQueue(cluster, QUEUE, new TopicPartition(TOPIC, 0)).created();
                 cluster.trim(partition, written - LIVE_BATCHES + 5).value();
             }
             if (kind == Kind.WORKED && written % 5 == 0) {
-assertTrue(queue.settle(queue.lock(LIVE_BATCHES), Settlement.Action.ACCEPT));
-} else if (kind == Kind.SIZED_STUCK && written == 0) {
-assertFalse(queue.lock(1).isEmpty());
-}
-cluster.run(BATCH_MILLIS);
+                assertTrue(queue.settle(queue.lock(LIVE_BATCHES), Settlement.Action.ACCEPT));
+            } else if (kind == Kind.SIZED_STUCK && written == 0) {
+                assertFalse(queue.lock(1).isEmpty());
+            }
+            cluster.run(BATCH_MILLIS);
             cluster.running().forEach(node -> peakBytes = Math.max(peakBytes, storedBytes(node)));
         }
         return null;
@@ -309,8 +309,8 @@ cluster.run(BATCH_MILLIS);
             // The headers of the batches count too.
             assertTrue(written - lowWatermark() >= LIVE_BATCHES - 1, "starts at " + lowWatermark());
         } else if (kind == Kind.WORKED) {
-assertEquals(0, queue.figures().totals().lost());
-} else if (kind != Kind.TRIMMED && kind.settings().get(TopicSetting.RETENTION_MS) == 0) {
+            assertEquals(0, queue.figures().totals().lost());
+        } else if (kind != Kind.TRIMMED && kind.settings().get(TopicSetting.RETENTION_MS) == 0) {
             assertEquals(0, lowWatermark());
         }
     }

@@ -398,6 +398,7 @@ class QueuesAmongFeaturesTest {
             "gets room up to its namespace's limit, writes nothing to the registry while it waits, and returns idle room")
     void roomOfNamespace() {
         start(PLAIN);
+        cluster.awaitRegistered();
         limitShop(Limit.QUEUE_ROWS, 18).value();
         cluster.append(TABLE, plain(Collections.nCopies(200, "job").toArray(String[]::new)));
         List<Delivery> held = new ArrayList<>();

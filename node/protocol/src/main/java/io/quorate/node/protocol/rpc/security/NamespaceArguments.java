@@ -63,7 +63,7 @@ final class NamespaceArguments {
         return NamespaceCodec.decode(stored.build());
     }
 
-    /** Only lists of throttled replicas can be long, and they have no effect. */
+    /** Only lists of queues or of throttled replicas can be long, and they belong to one topic. */
     private static Map<String, String> storedSettings(TopicDefaults defaults) throws InvalidRequestException {
         Result<TopicSettings.Change> parsed =
                 TopicSettings.Change.NONE.with(SettingsCodec.decode(defaults.getSettingsList()));
