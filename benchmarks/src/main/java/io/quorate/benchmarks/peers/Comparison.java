@@ -64,7 +64,7 @@ public final class Comparison {
         return contenders;
     }
 
-    private static Contender contender(Path root, String name, int basePort) {
+    static Contender contender(Path root, String name, int basePort) {
         Path kafka = root.resolve("benchmarks/kafka/target/dependency");
         List<String> parts = List.of(name.split(",", -1));
         List<String> settings = new ArrayList<>();

@@ -2,11 +2,8 @@
 package io.quorate.benchmarks.peers;
 
 import io.quorate.client.measure.Source;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -15,7 +12,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A replicated log to measure: nodes on this machine, and partitions with a replica on each. */
-interface Contender {
+interface Contender extends Nodes {
     /** Three, unless {@code tools/compare} asks for one. */
     int NODES = Integer.getInteger("nodes", 3);
 
@@ -61,14 +58,8 @@ interface Contender {
         void close();
     }
 
-    /** Prepares the node's directory, and returns the command that runs the node. */
-    List<String> prepare(int node, Path directory) throws IOException, InterruptedException;
-
     /** Waits for the nodes, creates a topic and connects to it. With several partitions, each record gets another key. */
     Client connect(String topic, int partitions) throws ExecutionException, InterruptedException;
-
-    /** The nodes listen on the 13 ports above this one. */
-    int basePort();
 
     /** Whether a setting belongs into the environment of the nodes, as {@code JAVA_HOME=...} does. */
     static boolean isVariable(String setting) {
@@ -92,18 +83,6 @@ interface Contender {
 
     static byte[] key(long number) {
         return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
-    }
-
-    default String clientAddress(int node) {
-        return "127.0.0.1:" + (basePort() + node);
-    }
-
-    default String peerAddress(int node) {
-        return "127.0.0.1:" + (basePort() + 10 + node);
-    }
-
-    default List<String> bootstrap() {
-        return IntStream.rangeClosed(1, NODES).mapToObj(this::clientAddress).toList();
     }
 
     /** Returns all nodes as {@code ID@ADDRESS}, separated by commas. */

@@ -6,25 +6,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
-import java.util.stream.IntStream;
 
 /** Quorate's nodes with their Kafka port open, under Kafka's Java client. */
 record KafkaPortContender(QuorateContender nodes, Map<String, String> ofClient) implements Contender {
     @Override
     public List<String> prepare(int node, Path directory) {
         List<String> command = new ArrayList<>(nodes.prepare(node, directory));
-        command.add("--set=kafka.listen=" + kafkaAddress(node));
+        command.add("--set=kafka.listen=" + clientAddress(node));
         return command;
     }
 
     @Override
     public Client connect(String topic, int partitions) throws ExecutionException, InterruptedException {
-        List<String> bootstrap =
-                IntStream.rangeClosed(1, NODES).mapToObj(this::kafkaAddress).toList();
-        return new KafkaClient(bootstrap, topic, partitions, Map.of(), ofClient);
+        return new KafkaClient(bootstrap(), topic, partitions, Map.of(), ofClient);
     }
 
-    private String kafkaAddress(int node) {
+    @Override
+    public String clientAddress(int node) {
         return "127.0.0.1:" + (basePort() + NODES + node);
     }
 

@@ -55,7 +55,7 @@ final class Trial implements AutoCloseable {
     }
 
     /** Starts the nodes, and returns the {@code nanoTime} at which the first one was started. */
-    long start(Contender contender) throws IOException, InterruptedException {
+    long start(Nodes contender) throws IOException, InterruptedException {
         for (int node = 1; node <= Contender.NODES; node++) {
             Path home = Files.createDirectory(homeOf(node));
             commands.add(new ProcessBuilder(contender.prepare(node, home))

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.benchmarks.peers;
+
+import io.quorate.client.measure.Source;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+
+/** Measures the queues of several logs in turns. {@code tools/compare --queues} starts it, and describes the loads. */
+public final class QueueComparison {
+    private static final int WARM_ROUNDS = 5;
+    private static final int SCHEDULED = 50_000;
+
+    private record Cluster(String name, Nodes nodes, Trial trial) {}
+
+    private final Duration turn;
+    private final String load;
+    private final String topic;
+    private final Map<String, Callable<Double>> rows = new LinkedHashMap<>();
+    private final List<AutoCloseable> opened = new ArrayList<>();
+
+    private QueueComparison(Duration turn, String load) {
+        this.turn = turn;
+        this.load = load;
+        this.topic = load + "-" + System.nanoTime();
+    }
+
+    /** The arguments are the repository, the directory, the rounds, the ms of a turn, the loads, and the logs. */
+    public static void main(String[] arguments) throws Exception {
+        Comparison.killNodesOnExit();
+        List<Cluster> clusters = new ArrayList<>();
+        try {
+            for (String name : Arrays.copyOfRange(arguments, 5, arguments.length)) {
+                int port = Contender.FIRST_BASE_PORT + 20 * clusters.size();
+                Nodes nodes = name.matches("nats(-flushed)?")
+                        ? new NatsQueue.Servers(!name.equals("nats"), port)
+                        : Comparison.contender(Path.of(arguments[0]), name, port);
+                Trial trial = new Trial(Path.of(arguments[1]));
+                clusters.add(new Cluster(name, nodes, trial));
+                trial.start(nodes);
+            }
+            System.out.println("| load | log | records/s, or ms | the first log's ratio to it |\n|---|---|---|---|");
+            for (String load : arguments[4].split(",", -1)) {
+                new QueueComparison(Duration.ofMillis(Long.parseLong(arguments[3])), load)
+                        .run(clusters, Integer.parseInt(arguments[2]));
+            }
+        } finally {
+            for (Cluster cluster : clusters) {
+                cluster.trial().close();
+            }
+        }
+    }
+
+    private void run(List<Cluster> clusters, int rounds) throws Exception {
+        for (Cluster cluster : clusters) {
+            addRows(cluster);
+        }
+        List<List<Double>> results = new ArrayList<>();
+        for (int round = load.equals("failover") ? 0 : -WARM_ROUNDS; round < rounds; round++) {
+            List<Double> figures = new ArrayList<>();
+            for (Callable<Double> row : rows.values()) {
+                figures.add(row.call());
+            }
+            System.err.println(load + ", round " + round + ": " + figures);
+            if (round >= 0) {
+                results.add(figures);
+            }
+        }
+        List<String> names = List.copyOf(rows.keySet());
+        IntStream.range(0, names.size())
+                .forEach(row -> System.out.println("| " + load + " | " + names.get(row)
+                        + " | "
+                        + Comparison.cell(results, round -> round.get(row), load.equals("idle") ? "%.2f" : "%,.0f")
+                        + " | " + Comparison.cell(results, round -> round.get(0) / round.get(row), "%.2f") + " |"));
+        for (AutoCloseable each : opened) {
+            each.close();
+        }
+    }
+
+    private void addRows(Cluster cluster) throws Exception {
+        if (cluster.nodes() instanceof QuorateContender quorate) {
+            addOwnRows(cluster, quorate);
+        } else if (!load.equals("failover")) {
+            addRow(
+                    cluster.name(),
+                    cluster.nodes() instanceof NatsQueue.Servers nats
+                            ? new NatsQueue(nats, topic)
+                            : new ShareQueue((Contender) cluster.nodes(), topic, !load.equals("batches")));
+        }
+    }
+
+    private QueueLoad addRow(String name, WorkQueue queue) throws Exception {
+        QueueLoad workers = new QueueLoad(queue, load.equals("crowd") ? 64 : 1, load.equals("batches") ? 500 : 1);
+        opened.add(workers::end);
+        rows.put(name, () -> load.equals("idle") ? workers.idleMillis(turn) : workers.recordsPerSecond(turn));
+        return workers;
+    }
+
+    /** Quorate is also compared with itself. */
+    private void addOwnRows(Cluster cluster, QuorateContender quorate) throws Exception {
+        GrpcQueue queue = new GrpcQueue(quorate, topic);
+        if (load.equals("failover")) {
+            opened.add(queue::delete);
+            rows.put(cluster.name(), () -> pauseMillis(queue, cluster.trial()));
+            return;
+        }
+        QueueLoad workers = addRow(cluster.name(), queue);
+        if (load.equals("single")) {
+            rows.put(cluster.name() + ", single appends", () -> workers.writer().recordsPerSecond(1, turn));
+            GrpcQueue obstructed = new GrpcQueue(quorate, topic + "-held");
+            obstructed.obstruct(SCHEDULED);
+            addRow(cluster.name() + ", one held and 50,000 scheduled", obstructed);
+        } else if (load.equals("batches")) {
+            rows.put(cluster.name() + ", plain reads", () -> readsPerSecond(queue));
+        }
+    }
+
+    private double readsPerSecond(GrpcQueue queue) throws InterruptedException {
+        try (Source reader = queue.client().reader(false, false)) {
+            reader.poll();
+            long start = System.nanoTime();
+            long records = 0;
+            while (System.nanoTime() - start < turn.toNanos()) {
+                records += reader.poll();
+            }
+            return records * 1e9 / (System.nanoTime() - start);
+        }
+    }
+
+    /** Kills the leader, and returns the time until a worker at another node has its next record. */
+    private static double pauseMillis(GrpcQueue queue, Trial trial) throws Exception {
+        int leader = queue.client().leader();
+        WorkQueue.Worker worker = queue.workerAt(leader % Contender.NODES + 1, 1);
+        new Load(queue).fillTo(2);
+        QueueLoad.awaitRecords(worker);
+        long start = System.nanoTime();
+        trial.kill(leader);
+        QueueLoad.awaitRecords(worker);
+        double millis = (System.nanoTime() - start) / 1e6;
+        worker.accept();
+        trial.restart(leader);
+        queue.client().awaitPreferredLeaders();
+        return millis;
+    }
+}
