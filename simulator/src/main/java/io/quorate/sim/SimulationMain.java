@@ -7,6 +7,7 @@ import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
 import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Scenario;
+import io.quorate.sim.soak.QueueSeeds;
 import io.quorate.sim.soak.Replay;
 import io.quorate.sim.soak.Soak;
 import io.quorate.sim.soak.SoakWorker;
@@ -33,6 +34,8 @@ import java.nio.file.Path;
  *   soak SEEDS [FIRST [PROCESSES [DIRECTORY]]]
  *                         runs SEEDS seeds in several processes; exits with 1 if a seed failed
  *                         or an expected rare state was not reached
+ *   queue-soak ...        the same, with seeds that all have queues
+ *   queues SEED           runs a seed of that soak, and prints its timeline
  * </pre>
  */
 public final class SimulationMain {
@@ -67,14 +70,16 @@ public final class SimulationMain {
             }
             case "storm" ->
                 System.out.println(ElectionStorm.run(Long.decode(arguments[1]), Integer.parseInt(arguments[2])));
-            case "soak" -> {
+            case "queues" -> System.out.println(QueueSeeds.describe(Long.decode(arguments[1])));
+            case "soak", "queue-soak" -> {
                 Soak.Options options = new Soak.Options(
                         Integer.parseInt(arguments[1]),
                         arguments.length > 2 ? Long.decode(arguments[2]) : 1,
                         arguments.length > 3
                                 ? Integer.parseInt(arguments[3])
                                 : Runtime.getRuntime().availableProcessors(),
-                        Path.of(arguments.length > 4 ? arguments[4] : "soak"));
+                        Path.of(arguments.length > 4 ? arguments[4] : "soak"),
+                        arguments[0].equals("queue-soak"));
                 System.exit(Soak.run(options, System.out) ? 0 : 1);
             }
 

@@ -5,6 +5,7 @@ import io.quorate.node.api.Breaks;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.node.replication.partition.PartitionReplay;
 import io.quorate.node.replication.transaction.Marker;
 import io.quorate.node.replication.transaction.MarkerCodec;
 import io.quorate.node.replication.transaction.TransactionEnd;
@@ -95,7 +96,8 @@ record TrueLog(EntryId origin, List<LogEntry> entries) {
     long lowWatermark() {
         return entries.stream()
                 .filter(entry -> entry.type() == EntryType.COMMAND && entry.baseOffset() > 0)
-                .filter(entry -> markerOf(entry).isEmpty())
+                .filter(entry -> markerOf(entry).isEmpty()
+                        && PartitionReplay.queueCommandsIn(entry).isEmpty())
                 .mapToLong(trim -> Math.min(
                         trim.baseOffset(), trim.payload().asReadOnlyBuffer().getLong(2)))
                 .reduce(0, Math::max);

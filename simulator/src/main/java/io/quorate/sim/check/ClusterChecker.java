@@ -46,8 +46,8 @@ public final class ClusterChecker {
     private final Map<Long, List<NodeId>> voters = new TreeMap<>();
     private final Set<Long> gone = new TreeSet<>();
     private final Set<Long> coordinators = new TreeSet<>();
-    private final Set<Long> auditLog = new TreeSet<>();
-    private boolean hasAuditLog;
+    private final Set<Long> writtenByNodes = new TreeSet<>();
+    private boolean hasNodeRecords;
     private int stride = 1;
     private final Map<Long, GroupModel> models = new TreeMap<>();
     private TrimListener trims = (group, from, to) -> {};
@@ -117,19 +117,19 @@ public final class ClusterChecker {
     }
 
     /** Notes that the nodes will write records of their own. */
-    public void expectAuditLog() {
-        hasAuditLog = true;
+    public void expectNodeRecords() {
+        hasNodeRecords = true;
     }
 
-    /** Registers a partition of the audit log. */
-    public void onAuditLog(long groupId, List<NodeId> replicas) {
-        auditLog.add(groupId);
+    /** Registers a partition of the audit log, or one for dead letters. */
+    public void onNodeRecords(long groupId, List<NodeId> replicas) {
+        writtenByNodes.add(groupId);
         onGroup(groupId, replicas);
     }
 
-    /** The audit log may get records before it is registered. Clients write only to groups that are. */
-    private boolean isAuditLog(long groupId) {
-        return auditLog.contains(groupId) || (hasAuditLog && !voters.containsKey(groupId));
+    /** Such a partition may get records before it is registered. Clients write only to groups that are. */
+    private boolean isWrittenByNodes(long groupId) {
+        return writtenByNodes.contains(groupId) || (hasNodeRecords && !voters.containsKey(groupId));
     }
 
     public boolean isCoordinator(long groupId) {
@@ -287,10 +287,10 @@ public final class ClusterChecker {
         GroupOracle oracle = oracle(groupId);
         long keptFrom = oracle.lowWatermark();
         boolean first = oracle.onApplied(node, entry);
-        if (oracle.lowWatermark() > keptFrom && !isAuditLog(groupId)) {
+        if (oracle.lowWatermark() > keptFrom && !isWrittenByNodes(groupId)) {
             trims.onTrimmed(oracle, keptFrom, oracle.lowWatermark());
         }
-        if (first && entry.type() == EntryType.RECORDS && !isAuditLog(groupId)) {
+        if (first && entry.type() == EntryType.RECORDS && !isWrittenByNodes(groupId)) {
             SentBatch batch = history.onCommitted(groupId, entry);
             oracle.transactions().ifPresent(transactions -> transactions.onBatch(batch, entry));
         }

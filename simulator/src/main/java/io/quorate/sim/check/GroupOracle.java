@@ -5,6 +5,7 @@ import static io.quorate.sim.invariant.Violation.require;
 
 import io.quorate.node.api.Marks;
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.partition.PartitionReplay;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
@@ -185,7 +186,10 @@ public final class GroupOracle {
         if (entry.type() == EntryType.RECORDS) {
             records.add(entry);
             table.ifPresent(all -> all.onCommitted(entry));
-        } else if (entry.type() == EntryType.COMMAND && !takeMarker(entry) && nextOffset > 0) {
+        } else if (entry.type() == EntryType.COMMAND
+                && !takeMarker(entry)
+                && nextOffset > 0
+                && PartitionReplay.queueCommandsIn(entry).isEmpty()) {
             // The registry and the coordinators have other commands, but no records.
             // A trim command (docs/internals/formats.md): version, kind, low-water mark, first index.
             long trimmedFrom = entry.payload().asReadOnlyBuffer().getLong(2);

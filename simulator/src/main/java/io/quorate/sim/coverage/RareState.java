@@ -306,7 +306,30 @@ public enum RareState {
     STAGED_OFFSET_FETCHED(60),
     COMMIT_KEPT_THROUGH_BREAK(60),
     /** A break has kept a record that a committed reader had seen, and has lost its commit. */
-    READER_TOLD_OF_LOST_COMMIT(200);
+    READER_TOLD_OF_LOST_COMMIT(200),
+
+    // Runs with queues.
+    JOB_ACCEPTED(60),
+    JOB_SCHEDULED(60),
+    JOB_EXHAUSTED(60),
+    JOB_DISCARDED(60),
+    JOB_BECAME_LETTER(60),
+    JOB_ABORTED(60),
+    JOB_COMPACTED(60),
+    JOB_TRIMMED(60),
+    LOCK_RAN_OUT(60),
+    LOCK_SURVIVED_ELECTION(60),
+    LOCK_ENDED_WITH_LEADER(60),
+    RECEIPT_CAME_AFTER_NEXT_LOCK(60),
+    WAITING_WORKER_WOKEN(60),
+    QUEUE_FILLED_ITS_ROOM(60),
+    QUEUE_GOT_ROOM(60),
+    QUEUE_RETURNED_ROOM(60),
+    QUEUE_RESET_WITH_ROWS(60),
+    QUEUE_RESTATED_IN_PARTS(60),
+    QUEUE_STARTED_FROM_SNAPSHOT(60),
+    QUEUE_TRIMMED_ITS_TOPIC(60),
+    QUEUE_MET_BREAK(300);
 
     private final int surelyMetBy;
 
@@ -318,9 +341,14 @@ public enum RareState {
         this.surelyMetBy = surelyMetBy;
     }
 
-    /** Whether only the runs with an operator reach this state. Those reach no other. */
+    /** Whether only the runs with an operator reach this state. Those reach no earlier one. */
     public boolean needsOperator() {
-        return compareTo(OPERATOR_WAS_REFUSED) >= 0;
+        return compareTo(OPERATOR_WAS_REFUSED) >= 0 && !needsQueues();
+    }
+
+    /** Whether this is a state of queues. Only seeds that all have queues must reach it. */
+    public boolean needsQueues() {
+        return compareTo(JOB_ACCEPTED) >= 0;
     }
 
     /** The number of seeds that must reach this state at least once. If they do not, the state is untested. */

@@ -200,6 +200,22 @@ public enum Invariant {
     CHANGE_KEEPS_A_MAJORITY,
     /** A cluster is not called healthy if one failure would stop it, nor unavailable while everything is served. */
     STATUS_IS_TRUE,
+    /** A confirmed acceptance is committed. Its record comes again only after a reset, a break or a loss. */
+    ACCEPTED_IS_FINAL,
+    /** Each committed record of a queue is open, accepted, dead with its letter, compacted, or trimmed and counted as lost. */
+    NO_JOB_VANISHES,
+    /** A lock is committed before its record leaves, and lasts as long as its worker was told. */
+    ONE_WORKER_AT_A_TIME,
+    /** No two deliveries have the same receipt, and none settles a record of another epoch. */
+    RECEIPT_NAMES_ONE_DELIVERY,
+    /** No record is locked before its commit, its schedule, its back-off, or the earlier ones with its key. */
+    JOB_WAITS_ITS_TURN,
+    /** No record dies for its neighbour in a delivery, or for an election. */
+    DIES_ONLY_OF_ITS_OWN_FAILURES,
+    /** A queue's rows fit the room in its partition's log, which fits that in the registry, which fits the cluster's limit. */
+    ROWS_FIT_THEIR_ROOM,
+    /** After the faults all records of a queue get finished, and a waiting worker gets a due one promptly. */
+    DUE_JOBS_FLOW,
     /** A node gives no impossible answer, such as calling a valid request invalid. */
     ANSWER_PLAUSIBLE,
     /** While a majority is healthy and connected, writes are committed within a bounded time. */

@@ -18,6 +18,7 @@ import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.cluster.setup.NodeSettings;
 import io.quorate.node.door.Door;
 import io.quorate.node.groups.coordinator.GroupSettings;
+import io.quorate.node.queues.admin.QueueLimits;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.repair.ScrubSettings;
@@ -49,6 +50,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  * A machine that runs one node. Its disk survives restarts. Each start creates a new loop, new executors and a new
  * {@link NodeRuntime}.
  */
-public final class SimulatedNode {
+public final class SimulatedNode implements Machine {
     public static final String CLUSTER_ID = "simulated";
 
     static final ScrubSettings SCRUB = new ScrubSettings(1 << 20, 1_000);
@@ -76,6 +78,8 @@ public final class SimulatedNode {
     private NodeSettings settings;
     private GroupSettings groups = GroupSettings.DEFAULT;
     private TransactionSettings transactions = TransactionSettings.DEFAULT;
+    private QueueLimits queues = QueueLimits.DEFAULT;
+    private Supplier<ReplicaObserver> queueObservers = () -> ReplicaObserver.NONE;
     private final Prng prng;
     private final NodeClock clock;
     private final MachineDisk disk;
@@ -196,6 +200,12 @@ public final class SimulatedNode {
     /** Sets the limits of transactions, from the next start on. */
     public void configure(TransactionSettings transactions) {
         this.transactions = transactions;
+    }
+
+    @Override
+    public void configure(QueueLimits limits, Supplier<ReplicaObserver> observers) {
+        queues = limits;
+        queueObservers = observers;
     }
 
     /** Gives the node an archive, from its next start on. */
@@ -387,7 +397,7 @@ public final class SimulatedNode {
                         PartitionLog::new,
                         UnaryOperator.identity()),
                 security,
-                Plugins.with(groups, transactions));
+                Plugins.with(groups, transactions, queues));
         // A second cluster would have an archive of its own.
         if (bucket.isPresent() && !(foundsWithoutOthers && disk.isStale())) {
             bucket.get().connect(id.value(), runtime, threads(), this::onThrown);
@@ -409,29 +419,31 @@ public final class SimulatedNode {
         if (disk.isForeign()) {
             throw new Violation(Invariant.VOTES_ONLY_WITH_ITS_MEMORY, id + " starts on the disk of another node");
         }
-        openDoor();
+        door = openDoor(settings, runtime, threads(), starts);
         started = true;
     }
 
     private ReplicaObserver observer() {
-        ReplicaObserver checked = new NodeObserver(id, world, disk, this::onOpened, this::onThrown);
+        ReplicaObserver checked = new BothObservers(
+                new NodeObserver(id, world, disk, this::onOpened, this::onThrown), queueObservers.get());
         return bucket.isEmpty()
                 ? checked
                 : new BothObservers(checked, bucket.get().newObserver());
     }
 
-    private void openDoor() {
-        Executor worker = threads().background();
-        door = new Door(
-                clusterId(),
-                runtime()::api,
-                threads().loop(),
+    static Door openDoor(NodeSettings settings, NodeRuntime runtime, NodeThreads threads, int starts) {
+        Executor worker = threads.background();
+        Door door = new Door(
+                settings.clusterId(),
+                runtime::api,
+                threads.loop(),
                 worker,
                 worker,
                 bytes -> Arrays.fill(bytes, (byte) starts),
                 settings.maxInflightBytes(),
                 MAX_UNREAD_BYTES);
-        door.open(runtime().security(), false);
+        door.open(runtime.security(), false);
+        return door;
     }
 
     private void onOpened() {
@@ -598,7 +610,7 @@ public final class SimulatedNode {
         }
     }
 
-    /** As {@link #onLoop}, for a client. */
+    @Override
     public void atDoor(Consumer<Door> request) {
         onLoop(api -> request.accept(requireNonNull(door)));
     }

@@ -16,8 +16,9 @@ import io.quorate.node.cluster.report.Reporter;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.cluster.setup.NodeSettings;
+import io.quorate.node.door.Door;
 import io.quorate.node.groups.coordinator.GroupSettings;
-import io.quorate.node.protocol.plugin.Plugin;
+import io.quorate.node.queues.admin.QueueLimits;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.hosting.ReplicaFacts;
@@ -39,6 +40,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * A machine like {@link SimulatedNode}, but without the checkers. Those know one history of each group, and a recovery
  * begins another. A failure of the node or of a replica is thrown as a {@link Violation}.
  */
-public final class UncheckedNode {
+public final class UncheckedNode implements Machine {
     private static final int DISK_MICROS_MAX = 2_000;
 
     /** Two partitions show as much as eight, at a fraction of the cost. */
@@ -76,7 +78,10 @@ public final class UncheckedNode {
     private final Prng prng;
 
     private NodeSettings settings;
-    private List<Plugin> plugins = Plugins.with(GROUPS, TRANSACTIONS);
+    private GroupSettings groups = GROUPS;
+    private TransactionSettings transactions = TRANSACTIONS;
+    private QueueLimits queues = QueueLimits.DEFAULT;
+    private Supplier<ReplicaObserver> queueObservers = () -> ReplicaObserver.NONE;
     private ReplicaObserver observer = ReplicaObserver.NONE;
     private SimulatedDisk disk;
     private Optional<SimulatedBucket> bucket = Optional.empty();
@@ -85,6 +90,9 @@ public final class UncheckedNode {
     private @Nullable NodeRuntime runtime;
     private @Nullable Reporter reporter;
     private @Nullable Inspector inspector;
+
+    /** Null until a client comes to it. Most go straight to the API. */
+    private @Nullable Door door;
 
     /** @param scrubs whether the node looks for rot each second */
     public UncheckedNode(
@@ -138,7 +146,14 @@ public final class UncheckedNode {
 
     /** Sets the limits of the coordinators, from the next start on. */
     public void configure(GroupSettings groups, TransactionSettings transactions) {
-        plugins = Plugins.with(groups, transactions);
+        this.groups = groups;
+        this.transactions = transactions;
+    }
+
+    @Override
+    public void configure(QueueLimits limits, Supplier<ReplicaObserver> observers) {
+        queues = limits;
+        queueObservers = observers;
     }
 
     /** Gives the node an archive, from its next start on. */
@@ -200,15 +215,16 @@ public final class UncheckedNode {
                         network.transport(settings.nodeId(), loop),
                         prng.split(),
                         new BothObservers(
-                                failures,
+                                new BothObservers(failures, queueObservers.get()),
                                 bucket.<ReplicaObserver>map(shared -> new BothObservers(observer, shared.newObserver()))
                                         .orElse(observer)),
                         this::onFailed,
                         PartitionLog::new,
                         UnaryOperator.identity()),
                 SecuritySetup.NONE,
-                plugins);
+                Plugins.with(groups, transactions, queues));
         runtime = started;
+        door = null;
         if (bucket.isPresent()) {
             bucket.get().connect(id(), started, threads, this::onFailed);
         }
@@ -264,6 +280,16 @@ public final class UncheckedNode {
         if (running != null) {
             Objects.requireNonNull(threads).loop().execute(() -> task.accept(running));
         }
+    }
+
+    @Override
+    public void atDoor(Consumer<Door> request) {
+        onLoop(running -> {
+            if (door == null) {
+                door = SimulatedNode.openDoor(settings, running, Objects.requireNonNull(threads), 0);
+            }
+            request.accept(door);
+        });
     }
 
     /** Kills the process, if there is one. The power may fail too. */

@@ -92,7 +92,7 @@ final class Faults {
         node.disk().limitCapacity(Long.MAX_VALUE);
     }
 
-    private void cut(UncheckedNode node) {
+    void cut(UncheckedNode node) {
         UncheckedNode other = cluster.any(cluster.up());
         cluster.note(node.id(), "! is cut off from " + (other == node ? "all" : "n" + other.id()));
         if (other == node) {

@@ -16,6 +16,8 @@ import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.UncheckedNode;
+import io.quorate.sim.queue.QueueClients;
+import io.quorate.sim.queue.QueueWorld;
 import io.quorate.sim.run.SimulationReport;
 import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.scenario.Trait;
@@ -47,6 +49,8 @@ public final class OperatorRun {
     private static final long ARCHIVE_SALT = 0x4275636B6574L;
     private static final int ARCHIVE_IN_ONE_RUN_OF = 3;
     private static final long TEAMS_SALT = 0x5465616D73L;
+    private static final long QUEUES_SALT = 0x517565756573L;
+    private static final int QUEUES_IN_ONE_RUN_OF = 5;
     private static final int STATUS_EVERY_STEPS = 12;
     private static final int MEND_EVERY_MILLIS = 400;
     private static final int WHOLE_WITHIN_MILLIS = 40_000;
@@ -78,6 +82,7 @@ public final class OperatorRun {
     /** For each round: how often the operator breaks the history. */
     private final int[] breaks;
 
+    private Optional<QueueClients> queues = Optional.empty();
     private long slowestConvergenceMillis;
 
     private OperatorRun(long seed, boolean compacts, boolean transacts, boolean archives, Timeline timeline) {
@@ -112,6 +117,38 @@ public final class OperatorRun {
         cluster.sightings.drew(Trait.NAMESPACES, teams.isPresent());
     }
 
+    /** A run with the features that its seed draws, and with those that are forced. */
+    private static OperatorRun drawn(long seed, boolean forcesTransactions, boolean forcesQueues, Timeline timeline) {
+        OperatorRun run = new OperatorRun(
+                seed,
+                drawsCompaction(seed),
+                forcesTransactions || drawsTransactions(seed),
+                drawsArchive(seed),
+                timeline);
+        Prng prng = new Prng(seed ^ QUEUES_SALT);
+        if (prng.nextInt(QUEUES_IN_ONE_RUN_OF) == 0 || forcesQueues) {
+            run.addQueues(prng, timeline);
+        }
+        return run;
+    }
+
+    private void addQueues(Prng prng, Timeline timeline) {
+        QueueWorld world = new QueueWorld(
+                cluster.time,
+                cluster.nodes,
+                cluster.sightings,
+                timeline,
+                true,
+                () -> clients.present().stream()
+                        .map(each -> each.partition().topic())
+                        .filter(topic -> !topic.equals(QueueClients.LETTERS))
+                        .distinct()
+                        .toList(),
+                KeyedRecords::isCompacted,
+                groupId -> cluster.givenUp.occasions(groupId) > 0);
+        queues = Optional.of(new QueueClients(world, false, 0, prng));
+    }
+
     /** Whether that run has all these traits. It does not run. */
     public static boolean has(long seed, boolean compacts, boolean transacts, boolean archives, Set<Trait> traits) {
         return traits.stream()
@@ -127,12 +164,17 @@ public final class OperatorRun {
 
     /** @throws Violation at the first broken promise */
     public static SimulationReport run(long seed, Timeline timeline) {
-        return run(seed, drawsCompaction(seed), drawsTransactions(seed), drawsArchive(seed), timeline);
+        return drawn(seed, false, false, timeline).run(seed);
     }
 
     /** Gives the seed transactions, whether it draws them or not. */
     public static SimulationReport runWithTransactions(long seed, Timeline timeline) {
-        return run(seed, drawsCompaction(seed), true, drawsArchive(seed), timeline);
+        return drawn(seed, true, false, timeline).run(seed);
+    }
+
+    /** Gives the seed queues, whether it draws them or not. */
+    public static SimulationReport runWithQueues(long seed, Timeline timeline) {
+        return drawn(seed, false, true, timeline).run(seed);
     }
 
     /** @param compacts whether most topics are compacted */
@@ -161,12 +203,7 @@ public final class OperatorRun {
 
     public static String describe(long seed, boolean forcesTransactions) {
         Timeline timeline = new Timeline(true);
-        OperatorRun run = new OperatorRun(
-                seed,
-                drawsCompaction(seed),
-                forcesTransactions || drawsTransactions(seed),
-                drawsArchive(seed),
-                timeline);
+        OperatorRun run = drawn(seed, forcesTransactions, false, timeline);
         String outcome;
         try {
             outcome = run.run(seed).toString();
@@ -204,6 +241,7 @@ public final class OperatorRun {
 
     private void useArchive(OperatorArchive bucket) {
         if (cluster.sightings.has(Trait.TWIN)) {
+            queues.ifPresent(QueueClients::close);
             bucket.runTwin();
         } else if (cluster.sightings.has(Trait.TOPIC_RESTORE)
                 && !clients.present().isEmpty()) {
@@ -310,6 +348,7 @@ public final class OperatorRun {
         for (int left = millis; left > 0; left -= STEP_MILLIS) {
             clients.discover();
             clients.work();
+            queues.ifPresent(QueueClients::step);
             if (cluster.oneIn(STATUS_EVERY_STEPS) && !cluster.up().isEmpty()) {
                 health.ask(cluster.any(cluster.up()));
             }
@@ -353,6 +392,10 @@ public final class OperatorRun {
         cluster.note(0, "the cluster is whole");
         faults.resetLost(Set.of());
         voters.onWhole(List.copyOf(health.wantedVoters().keySet()));
+        queues.ifPresent(all -> all.finishAll(millis -> {
+            cluster.pass(millis);
+            clients.discover();
+        }));
         clients.check();
         archive.ifPresent(OperatorArchive::awaitReceipt);
     }

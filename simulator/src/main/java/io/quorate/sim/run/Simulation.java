@@ -31,6 +31,7 @@ import io.quorate.sim.machine.NodeDisks;
 import io.quorate.sim.machine.SimulatedNetwork;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.machine.StalledLeaders;
+import io.quorate.sim.queue.QueuedTopics;
 import io.quorate.sim.scenario.Fault;
 import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Reduction;
@@ -84,6 +85,7 @@ public final class Simulation {
     private static final long TABLE_SALT = 0x5461626C65L;
     private static final long TRANSACTION_SALT = 0x436F6D6D6974L;
     private static final long ARCHIVE_SALT = 0x4275636B6574L;
+    private static final long QUEUE_SALT = 0x4A6F6273L;
     private static final int LATE_EXCHANGE_PERMILLE = 120;
     private static final long PLOT_SALT = 0x506C6F744FL;
     private static final long EARLIER_SALT = 0x4561726C696572L;
@@ -113,6 +115,7 @@ public final class Simulation {
     private final Optional<CompactedTopic> table;
     private final Optional<TransactionClients> transactions;
     private final Optional<ArchivedRun> archive;
+    private final Optional<QueuedTopics> queues;
     private final Convergence convergence;
     private final Prng idlePrng;
     private long events;
@@ -242,6 +245,17 @@ public final class Simulation {
             // Ends and the answers of coordinators are few, so the usual faults would rarely let one overtake another.
             network.delayExchanges(LATE_EXCHANGE_PERMILLE * draws.transactions.nextInt(3));
         }
+        queues = scenario.hasQueues()
+                ? Optional.of(new QueuedTopics(
+                        scenario,
+                        options.replicationFactor(),
+                        nodes,
+                        workload,
+                        clients,
+                        timeline,
+                        new Prng(scenario.seed() ^ QUEUE_SALT)))
+                : Optional.empty();
+        queues.ifPresent(workload::add);
         Prng lingerPrng = new Prng(scenario.seed() ^ LINGER_SALT);
         if (lingerPrng.nextInt(LINGERERS_IN_ONE_RUN_OF) == 0
                 && !scenario.reductions().contains(Reduction.NO_PLAIN_WRITERS)) {
@@ -350,6 +364,7 @@ public final class Simulation {
             table.ifPresent(topic -> giveHeadStart(topic::wantsHeadStart));
             transactions.ifPresent(writers -> giveHeadStart(writers::wantHeadStart));
             archive.ifPresent(bucket -> giveHeadStart(bucket::wantsHeadStart));
+            queues.ifPresent(topics -> giveHeadStart(topics::wantHeadStart));
         }
         users.ifPresent(cluster -> giveHeadStart(cluster::wantsHeadStart));
         faults.start(scenario.faults());
@@ -379,7 +394,7 @@ public final class Simulation {
                 sightings);
     }
 
-    /** Holds the faults back until the groups, users, compacted topics, transactions or the archive work. Otherwise they would often end before that. */
+    /** Holds the faults back until the groups, users, compacted topics, transactions, queues or the archive work. Otherwise they would often end before that. */
     private void giveHeadStart(BooleanSupplier wanted) {
         long firstScriptedNanos = scenario.faults().orElse(List.of()).stream()
                 .mapToLong(Fault::atNanos)

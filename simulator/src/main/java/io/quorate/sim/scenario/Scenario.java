@@ -22,6 +22,7 @@ import java.util.function.Consumer;
  *   compaction
  *   transactions
  *   archive
+ *   queues
  *   faulty-millis 1800
  *   fault 1234567890 CRASH node=2 down=300 recovery=-1
  *   no-faults                                              an empty script
@@ -34,6 +35,7 @@ import java.util.function.Consumer;
  * @param hasCompaction whether the first topic is compacted
  * @param hasTransactions whether some writers use transactions
  * @param hasArchive whether the nodes have a bucket
+ * @param hasQueues whether queues work off the topics; only without a plot
  * @param faultyMillis how long faults last, in virtual time; empty: the seed decides
  * @param faults       the script; empty: the seed decides
  */
@@ -45,6 +47,7 @@ public record Scenario(
         boolean hasCompaction,
         boolean hasTransactions,
         boolean hasArchive,
+        boolean hasQueues,
         OptionalInt faultyMillis,
         Optional<List<Fault>> faults) {
     private static final long CONSUMERS_SALT = 0x436F6E73756D65L;
@@ -55,27 +58,35 @@ public record Scenario(
     private static final int TRANSACTIONS_IN_ONE_RUN_OF = 3;
     private static final long ARCHIVE_SALT = 0x41726368697665L;
     private static final int ARCHIVE_IN_ONE_RUN_OF = 4;
+    private static final long QUEUES_SALT = 0x517565756573L;
+    private static final int QUEUES_IN_ONE_RUN_OF = 5;
 
     public Scenario {
         reductions = reductions.isEmpty() ? EnumSet.noneOf(Reduction.class) : EnumSet.copyOf(reductions);
         faults = faults.map(List::copyOf);
         hasTransactions |= plot.needsTransactions();
         hasArchive |= plot.needsArchive();
+        hasQueues &= plot == Plot.NONE;
         hasCompaction |= plot == Plot.NEWEST_BASE_ROTS;
     }
 
-    /** A scenario without a plot, consumer groups, compaction, transactions and archive. */
+    /** A scenario without a plot, consumer groups, compaction, transactions, archive and queues. */
     public Scenario(long seed, Set<Reduction> reductions, OptionalInt faultyMillis, Optional<List<Fault>> faults) {
-        this(seed, reductions, Plot.NONE, false, false, false, false, faultyMillis, faults);
+        this(seed, reductions, Plot.NONE, false, false, false, false, false, faultyMillis, faults);
     }
 
     /** A scenario in which the seed decides everything. */
     public static Scenario ofSeed(long seed) {
-        return ofSeed(seed, Plot.drawnBy(seed))
-                .withConsumerGroups(new Prng(seed ^ CONSUMERS_SALT).nextInt(CONSUMERS_IN_ONE_RUN_OF) == 0)
+        return ofSeed(seed, Plot.drawnBy(seed)).withDrawnFeatures();
+    }
+
+    /** Lets the seed decide which features the run has. */
+    public Scenario withDrawnFeatures() {
+        return withConsumerGroups(new Prng(seed ^ CONSUMERS_SALT).nextInt(CONSUMERS_IN_ONE_RUN_OF) == 0)
                 .withCompaction(new Prng(seed ^ COMPACTION_SALT).nextInt(COMPACTION_IN_ONE_RUN_OF) == 0)
                 .withTransactions(new Prng(seed ^ TRANSACTIONS_SALT).nextInt(TRANSACTIONS_IN_ONE_RUN_OF) == 0)
-                .withArchive(new Prng(seed ^ ARCHIVE_SALT).nextInt(ARCHIVE_IN_ONE_RUN_OF) == 0);
+                .withArchive(new Prng(seed ^ ARCHIVE_SALT).nextInt(ARCHIVE_IN_ONE_RUN_OF) == 0)
+                .withQueues(new Prng(seed ^ QUEUES_SALT).nextInt(QUEUES_IN_ONE_RUN_OF) == 0);
     }
 
     /** A scenario in which the seed decides everything except the plot. It has only the features that the plot needs. */
@@ -84,6 +95,7 @@ public record Scenario(
                 seed,
                 EnumSet.noneOf(Reduction.class),
                 plot,
+                false,
                 false,
                 false,
                 false,
@@ -120,9 +132,13 @@ public record Scenario(
         return copy(draft -> draft.hasArchive = wanted);
     }
 
+    public Scenario withQueues(boolean wanted) {
+        return copy(draft -> draft.hasQueues = wanted);
+    }
+
     /** The reductions that apply. The clients of a feature take the place of others, so that its runs cost no more. */
     public Set<Reduction> allReductions() {
-        return hasConsumerGroups || hasTransactions || plot == Plot.CLOSED_CLUSTER
+        return hasConsumerGroups || hasTransactions || hasQueues || plot == Plot.CLOSED_CLUSTER
                 ? with(Reduction.ONE_TOPIC).with(Reduction.ONE_PRODUCER).with(Reduction.NO_READERS).reductions
                 : hasCompaction || hasArchive || plot == Plot.LOST_ANSWERS
                         ? with(Reduction.ONE_TOPIC).reductions
@@ -159,6 +175,7 @@ public record Scenario(
                             scenario.hasCompaction,
                             scenario.hasTransactions,
                             scenario.hasArchive,
+                            scenario.hasQueues,
                             scenario.faultyMillis,
                             scenario.faults);
                 case "without" -> {
@@ -171,6 +188,7 @@ public record Scenario(
                 case "compaction" -> scenario = scenario.withCompaction(true);
                 case "transactions" -> scenario = scenario.withTransactions(true);
                 case "archive" -> scenario = scenario.withArchive(true);
+                case "queues" -> scenario = scenario.withQueues(true);
                 case "faulty-millis" -> scenario = scenario.withFaultyMillis(Integer.parseInt(words[1]));
                 case "fault" -> {
                     isScripted = true;
@@ -205,6 +223,9 @@ public record Scenario(
         if (hasArchive) {
             text.append("archive\n");
         }
+        if (hasQueues) {
+            text.append("queues\n");
+        }
         faultyMillis.ifPresent(
                 millis -> text.append("faulty-millis ").append(millis).append('\n'));
         faults.ifPresent(list -> {
@@ -227,6 +248,7 @@ public record Scenario(
                 draft.hasCompaction,
                 draft.hasTransactions,
                 draft.hasArchive,
+                draft.hasQueues,
                 draft.faultyMillis,
                 draft.faults);
     }
@@ -239,6 +261,7 @@ public record Scenario(
         boolean hasCompaction = hasCompaction();
         boolean hasTransactions = hasTransactions();
         boolean hasArchive = hasArchive();
+        boolean hasQueues = hasQueues();
         OptionalInt faultyMillis = faultyMillis();
         Optional<List<Fault>> faults = faults();
     }

@@ -83,6 +83,9 @@ final class Minimiser {
         if (shortest.scenario().hasArchive()) {
             attempt(shortest.scenario().withArchive(false));
         }
+        if (shortest.scenario().hasQueues()) {
+            attempt(shortest.scenario().withQueues(false));
+        }
         for (Reduction reduction : Reduction.values()) {
             if (!shortest.scenario().reductions().contains(reduction)) {
                 attempt(shortest.scenario().with(reduction));

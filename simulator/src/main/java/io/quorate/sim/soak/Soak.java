@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.soak;
 
+import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.recovery.OperatorRun;
 import io.quorate.sim.scenario.Scenario;
 import java.io.BufferedReader;
@@ -34,8 +35,9 @@ public final class Soak {
      * @param first     the first seed
      * @param processes the number of parallel processes
      * @param directory receives the scenarios of failures; created if needed
+     * @param ofQueues  whether the seeds are {@link QueueSeeds}
      */
-    public record Options(int seeds, long first, int processes, Path directory) {}
+    public record Options(int seeds, long first, int processes, Path directory, boolean ofQueues) {}
 
     private final Options options;
     private final PrintStream out;
@@ -75,10 +77,11 @@ public final class Soak {
         out.println(tally.table());
         out.println(tally.summary(elapsed()));
         minimiseFailures();
-        if (!tally.missing().isEmpty()) {
-            out.println("NEVER REACHED: " + tally.missing() + ": the simulator does not test these states");
+        List<RareState> missing = tally.missing(options.ofQueues());
+        if (!missing.isEmpty()) {
+            out.println("NEVER REACHED: " + missing + ": the simulator does not test these states");
         }
-        return tally.failures().isEmpty() && tally.missing().isEmpty() && tally.seeds() == options.seeds();
+        return tally.failures().isEmpty() && missing.isEmpty() && tally.seeds() == options.seeds();
     }
 
     private static int exitCodeOf(Future<Integer> worker) throws InterruptedException {
@@ -111,7 +114,8 @@ public final class Soak {
                         SoakWorker.class.getName(),
                         Long.toString(options.first() + number),
                         Integer.toString(options.processes()),
-                        Integer.toString(share))
+                        Integer.toString(share),
+                        Boolean.toString(options.ofQueues()))
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
@@ -142,13 +146,18 @@ public final class Soak {
             boolean hasOperator = OperatorRun.takes(failure.seed());
             Path file = options.directory()
                     .resolve(String.format(
-                            Locale.ROOT, "0x%X.%s", failure.seed(), hasOperator ? "timeline" : "scenario"));
+                            Locale.ROOT,
+                            "0x%X.%s",
+                            failure.seed(),
+                            hasOperator || options.ofQueues() ? "timeline" : "scenario"));
             Files.createDirectories(options.directory());
             Files.writeString(
                     file,
-                    hasOperator
-                            ? OperatorRun.describe(failure.seed())
-                            : Replay.minimise(Scenario.ofSeed(failure.seed())));
+                    options.ofQueues()
+                            ? QueueSeeds.describe(failure.seed())
+                            : hasOperator
+                                    ? OperatorRun.describe(failure.seed())
+                                    : Replay.minimise(Scenario.ofSeed(failure.seed())));
             out.println("see " + file);
         }
     }

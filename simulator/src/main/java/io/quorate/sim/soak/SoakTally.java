@@ -110,11 +110,11 @@ final class SoakTally {
     }
 
     /** The rare states that were never reached, although enough seeds have run. */
-    List<RareState> missing() {
+    List<RareState> missing(boolean ofQueues) {
         List<RareState> missing = new ArrayList<>();
         for (RareState state : RareState.values()) {
-            long ofItsKind = state.needsOperator() ? operatorSeeds : seeds - operatorSeeds;
-            if (ofItsKind >= state.surelyMetBy() && !states.containsKey(state)) {
+            long ofItsKind = ofQueues ? seeds : state.needsOperator() ? operatorSeeds : seeds - operatorSeeds;
+            if (state.needsQueues() == ofQueues && ofItsKind >= state.surelyMetBy() && !states.containsKey(state)) {
                 missing.add(state);
             }
         }

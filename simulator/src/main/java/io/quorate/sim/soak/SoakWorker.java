@@ -5,24 +5,28 @@ import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.recovery.OperatorRun;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
+import io.quorate.sim.run.SimulationReport;
 import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Scenario;
 import io.quorate.sim.time.Timeline;
 import java.io.PrintStream;
+import java.util.function.BiFunction;
 import java.util.stream.LongStream;
 
 /** One process of a {@link Soak}. It runs seeds and prints the lines that {@link SoakTally} reads. */
 public final class SoakWorker {
     private SoakWorker() {}
 
-    /** The arguments are the first seed, the distance between two seeds, and the number of seeds. */
+    /** The arguments are the first seed, the distance between two seeds, the number of seeds, and whether all have queues. */
     public static void main(String[] arguments) {
         long first = Long.decode(arguments[0]);
         int step = Integer.parseInt(arguments[1]);
         int seeds = Integer.parseInt(arguments[2]);
         for (int i = 0; i < seeds; i++) {
             long seed = first + (long) i * step;
-            if (OperatorRun.takes(seed)) {
+            if (Boolean.parseBoolean(arguments[3])) {
+                run(seed, QueueSeeds::run, System.out);
+            } else if (OperatorRun.takes(seed)) {
                 runWithOperator(seed, 1, System.out);
             } else {
                 run(Scenario.ofSeed(seed), System.out);
@@ -56,13 +60,17 @@ public final class SoakWorker {
     /** Runs consecutive seeds, all with the operator. */
     public static void runWithOperator(long first, int seeds, PrintStream out) {
         for (long seed = first; seed < first + seeds; seed++) {
-            try {
-                out.println(SoakTally.lineOf(OperatorRun.run(seed, new Timeline(false))));
-            } catch (Violation violation) {
-                out.println(SoakTally.lineOf(seed, violation.invariant(), String.valueOf(violation.getMessage())));
-            }
-            printCpu(out);
+            run(seed, OperatorRun::run, out);
         }
+    }
+
+    private static void run(long seed, BiFunction<Long, Timeline, SimulationReport> kind, PrintStream out) {
+        try {
+            out.println(SoakTally.lineOf(kind.apply(seed, new Timeline(false))));
+        } catch (Violation violation) {
+            out.println(SoakTally.lineOf(seed, violation.invariant(), String.valueOf(violation.getMessage())));
+        }
+        printCpu(out);
     }
 
     private static void run(Scenario scenario, PrintStream out) {

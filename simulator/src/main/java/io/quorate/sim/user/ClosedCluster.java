@@ -62,7 +62,7 @@ public final class ClosedCluster implements Workload.Addition {
         FirstAdministrator first = new FirstAdministrator(Administrator.NAME, Administrator.hash(PASSWORD));
         nodes.forEach(node -> node.secure(first));
         clients.logInWith(new Credentials.Password(Administrator.NAME, PASSWORD));
-        clients.checker().expectAuditLog();
+        clients.checker().expectNodeRecords();
         audit.keepSecret(PASSWORD);
         team = new Team(clients, audit, prng.split());
         add("ada", Administrator.Role.WITH_PASSWORD);
@@ -155,7 +155,7 @@ public final class ClosedCluster implements Workload.Addition {
                 .map(TopicView::partitions)
                 .orElse(List.of());
         auditLog.forEach(partition -> clients.checker()
-                .onAuditLog(
+                .onNodeRecords(
                         partition.groupId(),
                         partition.replicas().stream().map(NodeId::new).toList()));
     }

@@ -84,7 +84,13 @@ public final class ClientPort {
      * @param answer gets the door's refusal or the outcome of the work, on the node's loop
      */
     public <T> void ask(Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {
-        send(door -> door.login(
+        send(door -> enter(door, credentials, action, work, answer));
+    }
+
+    /** The node's side of {@link #ask}. */
+    public static <T> void enter(
+            Door door, Credentials credentials, Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {
+        door.login(
                 ORIGIN,
                 credentials,
                 action,
@@ -94,7 +100,7 @@ public final class ClientPort {
                         caller -> door.enter(caller, action, work, result -> {
                             caller.close();
                             answer.accept(result);
-                        }))));
+                        })));
     }
 
     /**

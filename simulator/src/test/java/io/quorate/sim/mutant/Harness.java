@@ -36,6 +36,8 @@ enum Harness {
     ARCHIVED_TRANSACTIONS,
     /** Clusters with an archive and the operator. */
     OPERATOR_ARCHIVE,
+    /** Small clusters with only queues. */
+    QUEUES,
     /** Hundreds of groups that elect leaders at once, on slow disks. */
     STORM,
 

@@ -7,6 +7,7 @@ import io.quorate.sim.recovery.GreedyTeam;
 import io.quorate.sim.recovery.MoveToSickNode;
 import io.quorate.sim.recovery.OperatorRun;
 import io.quorate.sim.recovery.ProducerCrowd;
+import io.quorate.sim.recovery.QueueRun;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
 import io.quorate.sim.scenario.Plot;
@@ -73,7 +74,7 @@ public final class SeedRun implements LongFunction<String>, LongPredicate {
 
     private Run runOf(long seed) {
         Scenario plain = Scenario.ofSeed(seed, plot);
-        Scenario drawn = drawsAll ? Scenario.ofSeed(seed) : plain;
+        Scenario drawn = drawsAll ? Scenario.ofSeed(seed).withQueues(false) : plain;
         return switch (harness) {
             case CLUSTER -> Run.of(drawn);
             case CONSUMERS -> Run.of(drawn.withConsumerGroups(true));
@@ -87,6 +88,7 @@ public final class SeedRun implements LongFunction<String>, LongPredicate {
             case OPERATOR_ARCHIVE -> Run.ofOperator(seed, false, false, true);
             case OPERATOR_TRANSACTIONS ->
                 Run.ofOperator(seed, OperatorRun.drawsCompaction(seed), true, OperatorRun.drawsArchive(seed));
+            case QUEUES -> new Run(Set::isEmpty, () -> QueueRun.run(seed, new Timeline(false)));
             case STORM -> new Run(Set::isEmpty, () -> ElectionStorm.run(seed, STORM_GROUPS));
             case CROWD -> new Run(Set::isEmpty, () -> ProducerCrowd.run(seed));
             case TEAMS -> new Run(Set::isEmpty, () -> GreedyTeam.run(seed));

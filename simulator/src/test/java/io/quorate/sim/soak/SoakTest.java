@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <pre>
  *   mvn -pl simulator -am test -Dtest=SoakTest -Dsurefire.failIfNoSpecifiedTests=false \\
- *       -Dsoak.seeds=10000 [-Dsoak.first=1000000] [-Dsoak.processes=2]
+ *       -Dsoak.seeds=10000 [-Dsoak.first=1000000] [-Dsoak.processes=2] [-Dsoak.queues=true]
  * </pre>
  */
 @DisplayName("A soak")
@@ -41,7 +41,8 @@ class SoakTest {
                 Integer.getInteger("soak.seeds"),
                 Long.getLong("soak.first", 1_000_000),
                 Integer.getInteger("soak.processes", Runtime.getRuntime().availableProcessors()),
-                Path.of("target", "soak"));
+                Path.of("target", "soak"),
+                Boolean.getBoolean("soak.queues"));
 
         assertTrue(Soak.run(options, System.out));
     }
@@ -52,8 +53,8 @@ class SoakTest {
     void runsProcesses(@TempDir Path directory) throws IOException, InterruptedException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
 
-        boolean clean =
-                Soak.run(new Soak.Options(3, 1, 2, directory), new PrintStream(out, true, StandardCharsets.UTF_8));
+        boolean clean = Soak.run(
+                new Soak.Options(3, 1, 2, directory, false), new PrintStream(out, true, StandardCharsets.UTF_8));
 
         String text = out.toString(StandardCharsets.UTF_8);
         assertTrue(clean, text);
@@ -104,11 +105,11 @@ class SoakTest {
         for (int i = 1; i < enough; i++) {
             tally.take(0, "ok 0x1 1 1 0 0");
         }
-        assertFalse(tally.missing().contains(RareState.LOG_TRUNCATED));
+        assertFalse(tally.missing(false).contains(RareState.LOG_TRUNCATED));
         tally.take(0, "ok 0x1 1 1 0 0 NODE_CRASHED=1");
 
-        assertTrue(tally.missing().contains(RareState.LOG_TRUNCATED));
-        assertFalse(tally.missing().contains(RareState.NODE_CRASHED));
+        assertTrue(tally.missing(false).contains(RareState.LOG_TRUNCATED));
+        assertFalse(tally.missing(false).contains(RareState.NODE_CRASHED));
     }
 
     @Test

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.queue;
+
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.queues.work.Receipt;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.partition.PartitionReplay;
+import io.quorate.node.replication.queue.QueueCommand;
+import io.quorate.node.replication.queue.QueueCopy;
+import io.quorate.node.replication.queue.QueueTable;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the applied entries of one Raft group, and keeps a {@link QueueOracle} for each of its queues. The entries form a tree, which
+ * forks at each break. The oracles are then built anew from the surviving branch.
+ */
+final class PartitionOracle {
+    private static final int LOSES_ONE_IN = 7;
+
+    private record Link(LogEntry entry, EntryId previous) {}
+
+    final QueueWorld world;
+    final QueueChecker checker;
+
+    /** Those of all branches. */
+    final Map<Receipt, Job> jobs = new LinkedHashMap<>();
+
+    private final Map<EntryId, Link> links = new HashMap<>();
+
+    /** Null until a queue has the group. Until then its entries are only kept, since it may be no partition. */
+    private @Nullable Branch branch;
+
+    private EntryId head = EntryId.NONE;
+
+    /** The highest of all branches, because a trimmed log can outlive the entry of its trim. */
+    private long lowWatermark;
+
+    private boolean isReplaying;
+
+    private static final class Branch {
+        final TopicPartition name;
+        final PartitionReplay replay;
+        final SourceRecords records = new SourceRecords();
+
+        /** By epoch, also those that have ended. */
+        final Map<Long, QueueOracle> queues = new TreeMap<>();
+
+        /** The first offset after each break, by its generation. */
+        final NavigableMap<Long, Long> breaks = new TreeMap<>();
+
+        /** Stands for a replica that has lost commands. Real losses hardly ever hit one that no snapshot covers. */
+        final QueueTable lossy = new QueueTable();
+
+        long generation;
+        long registryGeneration;
+
+        Branch(TopicPartition name) {
+            this.name = name;
+            this.replay = new PartitionReplay(new GroupName(name.groupId(), name.topic(), name.partition()));
+        }
+    }
+
+    PartitionOracle(QueueWorld world, QueueChecker checker) {
+        this.world = world;
+        this.checker = checker;
+    }
+
+    void follow(TopicPartition name) {
+        if (branch == null) {
+            replayTo(head, name);
+        }
+    }
+
+    /** Returns whether no replica has applied the entry before. */
+    boolean onApplied(EntryId previous, LogEntry entry) {
+        if (links.putIfAbsent(entry.id(), new Link(entry, previous)) != null) {
+            return false;
+        }
+        if (branch != null) {
+            if (!previous.equals(head)) {
+                replayTo(previous, name());
+            }
+            apply(entry);
+        }
+        head = entry.id();
+        return true;
+    }
+
+    private void replayTo(EntryId last, TopicPartition name) {
+        Deque<LogEntry> entries = new ArrayDeque<>();
+        for (Link link = links.get(last); link != null; link = links.get(link.previous())) {
+            entries.addFirst(link.entry());
+        }
+        branch = new Branch(name);
+        isReplaying = true;
+        entries.forEach(this::apply);
+        isReplaying = false;
+    }
+
+    private void apply(LogEntry entry) {
+        Branch log = branch();
+        if (Breaks.lieBetween(log.generation, entry.term())) {
+            log.breaks.put(entry.term(), entry.baseOffset());
+            onBreak();
+        }
+        log.generation = entry.term();
+        log.replay.apply(entry).ifPresent(log.records::add);
+        if (entry.type() == EntryType.RECORDS) {
+            log.records.add(entry);
+        }
+        if (log.replay.lowWatermark() > lowWatermark) {
+            lowWatermark = log.replay.lowWatermark();
+            checker.trimmingQueue().ifPresent(this::checkTrim);
+        }
+        List<QueueCommand> commands = PartitionReplay.queueCommandsIn(entry);
+        for (QueueCommand command : commands) {
+            if (!isReplaying) {
+                world.note(() -> name() + " " + entry.id() + " " + command);
+            }
+            apply(command);
+        }
+        if (!commands.isEmpty() && entry.index() % LOSES_ONE_IN != 0) {
+            commands.forEach(log.lossy::apply);
+            log.lossy.queues().forEach(kept -> live(kept.copy().epoch())
+                    .ifPresent(queue -> queue.checkNoneSkipped(kept)));
+        }
+    }
+
+    private void apply(QueueCommand command) {
+        if (command instanceof QueueCommand.Take take) {
+            live(take.epoch()).ifPresent(queue -> queue.take(take));
+        } else if (command instanceof QueueCommand.Update update) {
+            live(update.epoch()).ifPresent(queue -> queue.update(update));
+        } else {
+            sync((QueueCommand.Sync) command);
+        }
+    }
+
+    private void sync(QueueCommand.Sync sync) {
+        Branch log = branch();
+        if (Breaks.lieBetween(log.registryGeneration, sync.version().generation())) {
+            onBreak();
+        }
+        log.registryGeneration = sync.version().generation();
+        log.queues.forEach((epoch, queue) -> {
+            if (sync.queues().stream().noneMatch(copy -> copy.epoch() == epoch)) {
+                queue.end();
+            }
+        });
+        sync.queues()
+                .forEach(copy -> live(copy.epoch()).ifPresentOrElse(queue -> queue.configure(copy), () -> begin(copy)));
+    }
+
+    private void begin(QueueCopy copy) {
+        QueueOracle ended = branch().queues.put(copy.epoch(), new QueueOracle(this, copy));
+        require(ended == null || ended.hasMetBreak(), Invariant.ACCEPTED_IS_FINAL, "%s comes back after its end", copy);
+        branch().breaks
+                .forEach((generation, offset) -> require(
+                        copy.startGeneration() == 0
+                                || !Breaks.lieBetween(copy.startGeneration(), generation)
+                                || copy.startOffset() <= Math.max(offset, lowWatermark),
+                        Invariant.NO_JOB_VANISHES,
+                        "%s skips the records after the break at offset %d",
+                        copy,
+                        offset));
+    }
+
+    private void onBreak() {
+        branch().queues.values().forEach(QueueOracle::onBreak);
+    }
+
+    /** A trim may have been decided just before a reset, so each epoch counts. */
+    private void checkTrim(String queue) {
+        world.sightings().met(RareState.QUEUE_TRIMMED_ITS_TOPIC);
+        require(
+                branch().queues.values().stream()
+                        .anyMatch(each -> each.copy().queue().equals(queue) && each.firstUnfinished() >= lowWatermark),
+                Invariant.NO_JOB_VANISHES,
+                "a trim to offset %d deletes records that %s has not finished",
+                lowWatermark,
+                queue);
+    }
+
+    private Branch branch() {
+        return Objects.requireNonNull(branch);
+    }
+
+    Optional<QueueOracle> queue(long epoch) {
+        return Optional.ofNullable(branch().queues.get(epoch));
+    }
+
+    Optional<QueueOracle> live(long epoch) {
+        return queue(epoch).filter(queue -> queue.endedMillis() == Job.NEVER);
+    }
+
+    TopicPartition name() {
+        return branch().name;
+    }
+
+    SourceRecords records() {
+        return branch().records;
+    }
+
+    long generation() {
+        return branch().generation;
+    }
+
+    long lowWatermark() {
+        return lowWatermark;
+    }
+
+    boolean hasLoss() {
+        return world.hasLoss().test(name().groupId());
+    }
+
+    /** After a loss, replicas differ and records come again. But still none may vanish. */
+    void require(boolean holds, Invariant invariant, String format, @Nullable Object... arguments) {
+        if (!holds && !isReplaying && (invariant == Invariant.NO_JOB_VANISHES || !hasLoss())) {
+            throw Violation.of(invariant, "in " + name() + ", " + format, arguments);
+        }
+    }
+}

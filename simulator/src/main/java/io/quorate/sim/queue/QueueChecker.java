@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.queue;
+
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.queue.QueueDefinition;
+import io.quorate.node.queues.admin.QueueLimits;
+import io.quorate.node.queues.api.QueueActions;
+import io.quorate.node.queues.api.QueueAdminApi;
+import io.quorate.node.queues.work.Receipt;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.sim.check.TableOracle;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.machine.Machine;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Brings the applied entries of all nodes to the oracles, and checks the things that span groups: room and dead letters. */
+final class QueueChecker {
+    private static final Pattern LETTER = Pattern.compile(
+            "quorate.dead.topic=(.+)quorate.dead.partition=(\\d+)quorate.dead.offset=(\\d+)quorate.dead.group=(.+)quorate.dead.reason");
+
+    private record Letter(String topic, int partition, long offset, String queue) {}
+
+    private final QueueWorld world;
+    private final QueueLimits limits;
+    private final List<String> queues;
+    private final Map<Long, PartitionOracle> groups = new TreeMap<>();
+    private final Set<Letter> letters = new LinkedHashSet<>();
+    private Optional<String> trimmingQueue = Optional.empty();
+    private boolean hasBreak;
+    private boolean isClosed;
+
+    QueueChecker(QueueWorld world, QueueLimits limits, List<String> queues) {
+        this.world = world;
+        this.limits = limits;
+        this.queues = queues;
+    }
+
+    /** From now on, only the records that this queue has finished may be trimmed. */
+    void expectTrimsBy(String queue) {
+        trimmingQueue = Optional.of(queue);
+    }
+
+    Optional<String> trimmingQueue() {
+        return trimmingQueue;
+    }
+
+    void close() {
+        isClosed = true;
+    }
+
+    /** For one process. It checks in events of their own, where no part of the node can catch a violation. */
+    ReplicaObserver newObserver(Machine node) {
+        Map<Long, EntryId> applied = new TreeMap<>();
+        return new ReplicaObserver() {
+            @Override
+            public void onRestored(long groupId, EntryId last) {
+                applied.put(groupId, last);
+                world.metIf(last.index() > 0 && !group(groupId).jobs.isEmpty(), RareState.QUEUE_STARTED_FROM_SNAPSHOT);
+            }
+
+            @Override
+            public void onApplied(long groupId, LogEntry entry) {
+                EntryId previous = Objects.requireNonNullElse(applied.put(groupId, entry.id()), EntryId.NONE);
+                if (!isClosed) {
+                    world.after(0, () -> check(node, groupId, previous, entry));
+                }
+            }
+        };
+    }
+
+    private void check(Machine node, long groupId, EntryId previous, LogEntry entry) {
+        hasBreak |= Breaks.lieBetween(0, entry.term());
+        if (!group(groupId).onApplied(previous, entry)) {
+            return;
+        }
+        if (groupId == GroupName.METADATA.groupId()) {
+            readRegistry(node);
+        } else if (entry.type() == EntryType.RECORDS) {
+            TableOracle.recordsOf(PartitionLog.batchOf(entry)).forEach(this::noteIfLetter);
+        }
+    }
+
+    private PartitionOracle group(long groupId) {
+        return groups.computeIfAbsent(groupId, first -> new PartitionOracle(world, this));
+    }
+
+    PartitionOracle partition(TopicPartition name) {
+        PartitionOracle partition = group(name.groupId());
+        partition.follow(name);
+        return partition;
+    }
+
+    static List<TopicPartition> partitionsOf(QueueDefinition queue) {
+        List<TopicPartition> all = new ArrayList<>();
+        queue.topics()
+                .forEach((topic, pairs) ->
+                        pairs.forEach(pair -> all.add(new TopicPartition(topic, pairs.indexOf(pair), pair.groupId()))));
+        return all;
+    }
+
+    private static QueueDefinition.Pair pairOf(QueueDefinition queue, TopicPartition name) {
+        return queue.pairsOf(name.topic()).get(name.partition());
+    }
+
+    // ---- room
+
+    private void readRegistry(Machine node) {
+        world.<List<QueueDefinition>>ask(
+                node,
+                QueueActions.LIST_QUEUES,
+                (door, grant, done) ->
+                        done.accept(grant.service(QueueAdminApi.class).map(admin -> queues.stream()
+                                .flatMap(queue -> admin.known(queue).stream())
+                                .toList())),
+                result -> result.ifOkOrElse(this::checkRoom, starting -> {}));
+    }
+
+    private void checkRoom(List<QueueDefinition> defined) {
+        Violation.require(
+                defined.stream().mapToLong(QueueDefinition::extraRows).sum() <= limits.maxRows(),
+                Invariant.ROWS_FIT_THEIR_ROOM,
+                "%s exceed %s",
+                defined,
+                limits);
+        for (QueueDefinition queue : defined) {
+            for (TopicPartition name : partitionsOf(queue)) {
+                QueueDefinition.Pair pair = pairOf(queue, name);
+                partition(name).live(pair.epoch()).map(QueueOracle::copy).ifPresent(copy -> partition(name)
+                        .require(
+                                hasBreak
+                                        || copy.grant() > pair.grant()
+                                        || copy.room() <= limits.tuning().minRoom() + pair.extraRows(),
+                                Invariant.ROWS_FIT_THEIR_ROOM,
+                                "the log has %s, but the registry only %s",
+                                copy,
+                                pair));
+            }
+        }
+    }
+
+    // ---- records
+
+    private void noteIfLetter(TableOracle.Written record) {
+        Matcher found = LETTER.matcher(record.headers());
+        if (found.find()) {
+            letters.add(new Letter(
+                    found.group(1), Integer.parseInt(found.group(2)), Long.parseLong(found.group(3)), found.group(4)));
+        }
+    }
+
+    boolean hasLetter(String queue, TopicPartition partition, long offset) {
+        return letters.contains(new Letter(partition.topic(), partition.partition(), offset, queue));
+    }
+
+    Job onDelivered(TopicPartition name, Receipt receipt, @Nullable String value, int deliveries) {
+        world.note(() -> "delivered: " + receipt);
+        Job job = partition(name).jobs.get(receipt);
+        if (job == null) {
+            throw Violation.of(
+                    Invariant.ONE_WORKER_AT_A_TIME, "%s is delivered, but its lock is not committed", receipt);
+        }
+        job.onDelivered(value, deliveries);
+        return job;
+    }
+
+    Optional<String> whyUnfinished(QueueDefinition queue) {
+        for (TopicPartition name : partitionsOf(queue)) {
+            long end = partition(name).records().nextOffset();
+            Optional<QueueOracle> progress =
+                    partition(name).live(pairOf(queue, name).epoch());
+            if (progress.filter(found -> found.firstUnfinished() >= end).isEmpty()) {
+                return Optional.of(name + " ends at offset " + end + ", and has "
+                        + progress.map(QueueOracle::toString).orElse("no " + queue));
+            }
+        }
+        return Optional.empty();
+    }
+}

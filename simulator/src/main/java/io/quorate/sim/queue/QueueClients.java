@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.queue;
+
+import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.door.access.Actions;
+import io.quorate.node.queues.admin.QueueLimits;
+import io.quorate.node.replication.queue.QueueRegistry;
+import io.quorate.raft.Prng;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntConsumer;
+
+/** Draws the queues of a run, with their limits, owners and workers. They act only for as long as the run calls {@link #step}. */
+public final class QueueClients {
+    public static final int STEP_MILLIS = 50;
+    public static final String LETTERS = "dead-letters";
+    public static final String NOT_BEFORE = "quorate.not-before";
+
+    private static final int FINISHED_WITHIN_MILLIS = 30_000;
+    private static final int ROOMY_ROWS = 400;
+
+    private final QueueWorld world;
+    private final Prng prng;
+    private final QueueChecker checker;
+    private final List<QueueOwner> owners = new ArrayList<>();
+    private final List<SimulatedWorker> workers = new ArrayList<>();
+    private final boolean hasLetters;
+    private final int letterReplicas;
+
+    /**
+     * Call it before the nodes start.
+     *
+     * @param hasManyRecords the queues then get more room and no order, so that they finish in time
+     * @param letterReplicas of the topic {@link #LETTERS}; 0 for the default
+     */
+    public QueueClients(QueueWorld world, boolean hasManyRecords, int letterReplicas, Prng prng) {
+        this.world = world;
+        this.prng = prng;
+        this.letterReplicas = letterReplicas;
+        QueueLimits limits = new QueueLimits(
+                hasManyRecords || prng.nextInt(3) == 0 ? ROOMY_ROWS : prng.nextInt(16),
+                new QueueRegistry.Tuning(
+                        2 + prng.nextInt(4), (hasManyRecords ? 8 : 1) << prng.nextInt(5), 50L << prng.nextInt(4)));
+        List<String> names = prng.nextInt(4) == 0 ? List.of("queue-0", "queue-1") : List.of("queue-0");
+        checker = new QueueChecker(world, limits, names);
+        world.nodes().forEach(node -> node.configure(limits, () -> checker.newObserver(node)));
+        hasLetters = prng.nextInt(2) == 0;
+        for (String name : names) {
+            QueueOwner owner = new QueueOwner(
+                    name, world, checker, !hasManyRecords && prng.nextInt(5) < 2, hasLetters, prng.split());
+            owners.add(owner);
+            for (int left = 2 + prng.nextInt(4 / names.size()); left > 0; left--) {
+                workers.add(
+                        prng.nextInt(5) < 2
+                                ? new ShareWorker(world, owner, prng.split())
+                                : new ReceiptWorker(world, owner, prng.split()));
+            }
+        }
+    }
+
+    /** Returns the settings of a topic that the first queue trims. Nothing else may then trim a topic of the queues. */
+    public TopicSettings trimmedByQueue() {
+        checker.expectTrimsBy(owners.get(0).name);
+        return TopicSettings.DEFAULT.with(TopicSetting.RETENTION_QUEUES, owners.get(0).name);
+    }
+
+    public boolean areDefined() {
+        return owners.stream().noneMatch(owner -> owner.partitions().isEmpty());
+    }
+
+    /** Lets the clients work for the next {@link #STEP_MILLIS}. */
+    public void step() {
+        // An operator or a break may have removed the topic.
+        if (hasLetters && prng.nextInt(areDefined() ? 10 : 1) == 0) {
+            TopicSettings settings = TopicSettings.DEFAULT.with(TopicSetting.TAKES_DEAD_LETTERS, true);
+            world.<TopicView>ask(
+                    world.anyNode(prng),
+                    Actions.createTopic(LETTERS),
+                    (door, grant, done) -> grant.node().createTopic(LETTERS, 1, letterReplicas, settings, done),
+                    result -> {});
+        }
+        owners.forEach(QueueOwner::step);
+        workers.stream()
+                .filter(worker -> worker.queue.isDefined())
+                .forEach(worker -> worker.workUntil(world.nowMillis() + STEP_MILLIS));
+    }
+
+    /** Asks to start a partition of each queue anew. */
+    public void reset() {
+        owners.forEach(QueueOwner::reset);
+    }
+
+    /** Calm workers accept every record at once, and calm owners leave their queues alone. */
+    void setCalm(boolean calm) {
+        owners.forEach(owner -> owner.setCalm(calm));
+    }
+
+    List<String> unfinished() {
+        return owners.stream().flatMap(owner -> owner.whyUnfinished().stream()).toList();
+    }
+
+    /**
+     * Requires that a cluster without faults works off all its records.
+     *
+     * @param pass lets so many ms pass
+     */
+    public void finishAll(IntConsumer pass) {
+        setCalm(true);
+        for (int millis = 0; !unfinished().isEmpty(); millis += STEP_MILLIS) {
+            if (millis > FINISHED_WITHIN_MILLIS) {
+                throw Violation.of(Invariant.DUE_JOBS_FLOW, "the faults have ended, but %s", unfinished());
+            }
+            step();
+            pass.accept(STEP_MILLIS);
+        }
+        setCalm(false);
+    }
+
+    /** Ends the checks, before the nodes go back to older disks without a break. */
+    public void close() {
+        checker.close();
+    }
+}

@@ -1,0 +1,284 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.queue;
+
+import io.quorate.node.queues.work.Receipt;
+import io.quorate.node.replication.queue.QueueCommand;
+import io.quorate.node.replication.queue.QueueCopy;
+import io.quorate.node.replication.queue.QueueTable;
+import io.quorate.node.replication.queue.Row;
+import io.quorate.node.replication.queue.Settlement;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.invariant.Invariant;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One epoch of a queue in one partition, by the committed commands. Each change of a row needs a reason that the leader cannot make
+ * up: a worker's request, the true time, or another entry. One command may join several changes, but each lock is in the log.
+ */
+final class QueueOracle {
+    private static final int SUSPECT_LOST_LOCKS = 2;
+
+    private final PartitionOracle partition;
+    private final QueueWorld world;
+    private final NavigableMap<Long, Row> rows = new TreeMap<>();
+
+    /** By offset. */
+    private final Map<Long, Job> lastJobs = new TreeMap<>();
+
+    private QueueCopy copy;
+    private long cursor;
+    private long lost;
+    private long countedAsLost;
+    private long endedMillis = Job.NEVER;
+    private boolean hasMetBreak;
+
+    QueueOracle(PartitionOracle partition, QueueCopy copy) {
+        this.partition = partition;
+        this.world = partition.world;
+        this.copy = copy;
+        this.cursor = copy.startOffset();
+    }
+
+    QueueCopy copy() {
+        return copy;
+    }
+
+    long firstUnfinished() {
+        return rows.isEmpty() ? cursor : rows.firstKey();
+    }
+
+    boolean isFinished(long offset) {
+        return offset < cursor && !rows.containsKey(offset);
+    }
+
+    boolean isDead(long offset) {
+        Row row = rows.get(offset);
+        return row != null && row.isDead();
+    }
+
+    long endedMillis() {
+        return endedMillis;
+    }
+
+    boolean hasMetBreak() {
+        return hasMetBreak;
+    }
+
+    void onBreak() {
+        world.metIf(!rows.isEmpty(), RareState.QUEUE_MET_BREAK);
+        hasMetBreak = true;
+    }
+
+    void end() {
+        world.metIf(endedMillis == Job.NEVER && !rows.isEmpty(), RareState.QUEUE_RESET_WITH_ROWS);
+        endedMillis = Math.min(endedMillis, world.nowMillis());
+    }
+
+    // ---- commands
+
+    void configure(QueueCopy next) {
+        world.metIf(next.room() > copy.room(), RareState.QUEUE_GOT_ROOM);
+        world.metIf(next.room() < copy.room(), RareState.QUEUE_RETURNED_ROOM);
+        copy = next;
+        // A break can take the registry back to less room. The rows then stay, but get no more.
+        partition.require(
+                hasMetBreak || rows.size() <= copy.room(),
+                Invariant.ROWS_FIT_THEIR_ROOM,
+                "%s loses room that it uses",
+                this);
+    }
+
+    void update(QueueCommand.Update update) {
+        countedAsLost = update.totals().lost();
+        update.rows().forEach(row -> change(row.offset(), row.state() == Row.State.FINISHED ? null : row));
+    }
+
+    void take(QueueCommand.Take take) {
+        world.metIf(!take.isLast() && take.toOffset() < cursor, RareState.QUEUE_RESTATED_IN_PARTS);
+        partition.require(
+                take.toOffset() <= partition.records().nextOffset(),
+                Invariant.NO_JOB_VANISHES,
+                "%s passes the end of the log",
+                take);
+        if (take.fromOffset() > cursor) {
+            partition.require(partition.hasLoss(), Invariant.NO_JOB_VANISHES, "%s begins beyond %s", take, this);
+            return;
+        }
+        Map<Long, Row> stated = new TreeMap<>();
+        take.rows().forEach(row -> stated.put(row.offset(), row));
+        for (long offset = take.fromOffset(); offset < take.toOffset(); offset++) {
+            change(offset, stated.get(offset));
+            cursor = Math.max(cursor, offset + 1);
+        }
+        if (take.isLast()) {
+            partition.require(cursor == take.toOffset(), Invariant.ACCEPTED_IS_FINAL, "%s takes back %s", take, this);
+            cursor = take.toOffset();
+            rows.tailMap(cursor).clear();
+        }
+    }
+
+    /** @param next null if the record is finished */
+    private void change(long offset, @Nullable Row next) {
+        if (isFinished(offset)) {
+            if (next == null) {
+                return;
+            }
+            partition.require(false, Invariant.ACCEPTED_IS_FINAL, "the finished %s comes back in %s", next, this);
+        }
+        Row old = next == null ? rows.remove(offset) : rows.put(offset, next);
+        boolean keepsLock =
+                old != null && next != null && old.lock() == next.lock() && old.deliveries() == next.deliveries();
+        int deliveries = old == null ? 0 : old.deliveries();
+        if (old != null && old.isLocked() && !keepsLock && !jobOf(old).end()) {
+            deliveries--;
+        }
+        if (next == null) {
+            checkFinished(offset, old, deliveries);
+            return;
+        }
+        if (old == null) {
+            world.metIf(rows.size() == copy.room(), RareState.QUEUE_FILLED_ITS_ROOM);
+            partition.require(
+                    hasMetBreak || rows.size() <= copy.room(),
+                    Invariant.ROWS_FIT_THEIR_ROOM,
+                    "%s has too many rows",
+                    this);
+        }
+        if (next.isLocked() && !keepsLock) {
+            deliveries++;
+            checkLock(next);
+        }
+        partition.require(
+                next.deliveries() <= deliveries,
+                Invariant.DIES_ONLY_OF_ITS_OWN_FAILURES,
+                "%s follows %s, and counts a delivery too many",
+                next,
+                old);
+        partition.require(
+                !next.isDead() || mayDie(old, deliveries),
+                Invariant.DIES_ONLY_OF_ITS_OWN_FAILURES,
+                "%s follows %s",
+                next,
+                old);
+        world.metIf(next.state() == Row.State.EXHAUSTED, RareState.JOB_EXHAUSTED);
+    }
+
+    private Job jobOf(Row locked) {
+        return partition.jobs.computeIfAbsent(
+                new Receipt(partition.name().groupId(), locked.offset(), copy.epoch(), locked.lock()),
+                receipt -> new Job(partition, receipt, locked, copy.rules()));
+    }
+
+    private void checkLock(Row row) {
+        SourceRecords.Source record = partition.records().at(row.offset());
+        Job job = jobOf(row);
+        Job before = lastJobs.put(row.offset(), job);
+        partition.require(
+                job.isOfThisGeneration(), Invariant.RECEIPT_NAMES_ONE_DELIVERY, "two deliveries have %s", job);
+        if (before != null) {
+            before.onNextLock();
+        }
+        partition.require(
+                partition.records().isCommitted(row.offset()),
+                Invariant.JOB_WAITS_ITS_TURN,
+                "%s is not committed",
+                row);
+        world.metIf(record.notBeforeMillis() > 0, RareState.JOB_SCHEDULED);
+        partition.require(
+                world.nowMillis() + Job.ROUNDING_MILLIS >= record.notBeforeMillis(),
+                Invariant.JOB_WAITS_ITS_TURN,
+                "%s comes at %d ms",
+                record,
+                world.nowMillis());
+        for (Row other : rows.headMap(row.offset()).values()) {
+            partition.require(
+                    !copy.rules().isOrdered()
+                            || record.key() == null
+                            || !record.key()
+                                    .equals(partition
+                                            .records()
+                                            .at(other.offset())
+                                            .key()),
+                    Invariant.JOB_WAITS_ITS_TURN,
+                    "%s overtakes %s",
+                    row,
+                    other);
+            partition.require(
+                    other.lock() != row.lock() || !(goesAlone(row) || goesAlone(other)),
+                    Invariant.DIES_ONLY_OF_ITS_OWN_FAILURES,
+                    "%s shares its delivery with %s",
+                    row,
+                    other);
+        }
+    }
+
+    private boolean goesAlone(Row locked) {
+        return locked.lostLocks() >= SUSPECT_LOST_LOCKS || Job.isLast(locked.deliveries(), copy.rules());
+    }
+
+    private boolean mayDie(@Nullable Row old, int deliveries) {
+        return (old != null && old.isDead())
+                || wasAsked(old, Settlement.Action.REJECT)
+                || Job.isLast(deliveries, copy.rules());
+    }
+
+    private boolean wasAsked(@Nullable Row row, Settlement.Action action) {
+        return row != null && row.isLocked() && jobOf(row).wasAsked(action);
+    }
+
+    private void checkFinished(long offset, @Nullable Row old, int deliveries) {
+        SourceRecords records = partition.records();
+        if (wasAsked(old, Settlement.Action.ACCEPT)) {
+            world.sightings().met(RareState.JOB_ACCEPTED);
+        } else if (mayDie(old, deliveries) && !copy.rules().keepsDead()) {
+            world.sightings().met(RareState.JOB_DISCARDED);
+        } else if (old != null && old.isDead() && partition.checker.hasLetter(copy.queue(), partition.name(), offset)) {
+            world.sightings().met(RareState.JOB_BECAME_LETTER);
+        } else if (records.isAborted(offset)
+                || (partition.hasLoss() && records.at(offset).isTransactional())) {
+            world.sightings().met(RareState.JOB_ABORTED);
+        } else if (records.isObsolete(offset)
+                && world.mayBeCompacted().test(partition.name().topic())) {
+            world.sightings().met(RareState.JOB_COMPACTED);
+        } else {
+            world.sightings().met(RareState.JOB_TRIMMED);
+            lost++;
+            partition.require(
+                    offset < partition.lowWatermark(),
+                    Invariant.NO_JOB_VANISHES,
+                    "offset %d with the row %s vanishes from %s",
+                    offset,
+                    old,
+                    this);
+            partition.require(
+                    lost <= countedAsLost || partition.hasLoss(),
+                    Invariant.NO_JOB_VANISHES,
+                    "%s has lost %d records, and counts %d",
+                    this,
+                    lost,
+                    countedAsLost);
+        }
+    }
+
+    /** Checks the state of a replica that has missed some commands. */
+    void checkNoneSkipped(QueueTable.Progress kept) {
+        Set<Long> skipped = new TreeSet<>(rows.headMap(kept.cursor()).keySet());
+        kept.rows().forEach(row -> skipped.remove(row.offset()));
+        partition.require(
+                skipped.isEmpty() || partition.hasLoss() || !kept.copy().equals(copy),
+                Invariant.NO_JOB_VANISHES,
+                "a replica that has lost commands would skip %s of %s",
+                skipped,
+                this);
+    }
+
+    @Override
+    public String toString() {
+        return copy + " at offset " + cursor + " with " + rows.values();
+    }
+}
