@@ -116,7 +116,7 @@ final class Receipts {
     }
 
     List<GroupName> awaited() {
-        return rounds.awaited();
+        return rounds.behind(receiptedRound);
     }
 
     /** See {@link ClusterArchive#flush}. */

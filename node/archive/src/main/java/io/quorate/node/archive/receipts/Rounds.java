@@ -50,6 +50,9 @@ final class Rounds {
     /** The last one for all groups. */
     private ArchiveRound last = ArchiveRound.getDefaultInstance();
 
+    /** The number of the round for all groups before {@link #last}. */
+    private long numberBeforeLast;
+
     private long nextGroupId;
     private long number;
 
@@ -69,6 +72,7 @@ final class Rounds {
     void beginForAll() {
         List<Long> all = new ArrayList<>(List.of(GroupName.METADATA.groupId()));
         registry.allPartitions().forEach(partition -> all.add(partition.groupId()));
+        numberBeforeLast = last.getNumber();
         last = begin(all);
         nextGroupId = registry.nextGroupId();
         // The groups of an unfinished restore have acknowledged nothing. The receipt still names them, or their folders
@@ -113,6 +117,14 @@ final class Rounds {
         return groups.entrySet().stream()
                 .filter(group -> !group.getValue().hasFinished(group.getValue().wanted))
                 .flatMap(group -> nameOf(group.getKey()).stream())
+                .toList();
+    }
+
+    /** The awaited groups that hold the next receipt back, or have missed a round. The others were only just asked again. */
+    List<GroupName> behind(long receiptedRound) {
+        long due = Math.max(receiptedRound + 1, numberBeforeLast);
+        return awaited().stream()
+                .filter(name -> Objects.requireNonNull(groups.get(name.groupId())).vouched.getRound().getNumber() < due)
                 .toList();
     }
 

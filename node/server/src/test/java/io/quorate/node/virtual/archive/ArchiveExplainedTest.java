@@ -245,9 +245,11 @@ class ArchiveExplainedTest {
         cluster.node(lone).kill();
         cluster.run(LATE_MILLIS);
 
-        // Each new round also waits for the healthy groups, until their leaders have answered.
-        cluster.poll("the metadata's answer", () -> !health().sentence().contains("waits for metadata"));
-        assertHas(", and it waits for lone/0", health().sentence());
+        // Each new round asks the healthy groups too, but they hold no receipt back.
+        for (int millis = 0; millis < 15 * ArchivedCluster.INTERVAL_MILLIS; millis += VirtualCluster.HOUSEKEEPING_MILLIS) {
+            assertHas(", and it waits for lone/0", health().sentence());
+            cluster.run(VirtualCluster.HOUSEKEEPING_MILLIS);
+        }
         assertEquals(Optional.empty(), textOf(Cause.ARCHIVE_TROUBLE, findings()));
     }
 
