@@ -46,7 +46,11 @@ public final class ArchivedCluster {
 
     /** Other machines with empty disks, the same bucket, and a clock that is a second ahead. They do not run yet. */
     public ArchivedCluster beside(int size, String clusterId) {
-        ArchivedCluster other = new ArchivedCluster(size, bucket);
+        return beside(size, clusterId, bucket);
+    }
+
+    public ArchivedCluster beside(int size, String clusterId, MemoryBucket theirs) {
+        ArchivedCluster other = new ArchivedCluster(size, theirs);
         other.cluster.pauseAll(cluster.nowMillis() + 1_000);
         other.cluster.clusterId = clusterId;
         for (VirtualNode node : other.cluster.all()) {

@@ -124,7 +124,11 @@ final class Rounds {
     List<GroupName> behind(long receiptedRound) {
         long due = Math.max(receiptedRound + 1, numberBeforeLast);
         return awaited().stream()
-                .filter(name -> Objects.requireNonNull(groups.get(name.groupId())).vouched.getRound().getNumber() < due)
+                .filter(name -> Objects.requireNonNull(groups.get(name.groupId()))
+                                .vouched
+                                .getRound()
+                                .getNumber()
+                        < due)
                 .toList();
     }
 

@@ -246,7 +246,9 @@ class ArchiveExplainedTest {
         cluster.run(LATE_MILLIS);
 
         // Each new round asks the healthy groups too, but they hold no receipt back.
-        for (int millis = 0; millis < 15 * ArchivedCluster.INTERVAL_MILLIS; millis += VirtualCluster.HOUSEKEEPING_MILLIS) {
+        for (int millis = 0;
+                millis < 15 * ArchivedCluster.INTERVAL_MILLIS;
+                millis += VirtualCluster.HOUSEKEEPING_MILLIS) {
             assertHas(", and it waits for lone/0", health().sentence());
             cluster.run(VirtualCluster.HOUSEKEEPING_MILLIS);
         }
