@@ -281,6 +281,9 @@ class ArchitectureTest {
                                         "io.quorate.node.groups.routing",
                                         "io.quorate.node.groups.state",
                                         "io.quorate.node.*.api")
+                                // Its records become messages off the loop, which then need not copy them.
+                                .and()
+                                .haveNameNotMatching(".*\\.QueueApi(\\$.*)?")
                                 .and()
                                 .haveNameNotMatching(".*Codec(\\$.*)?")
                                 // It only passes the node's report on to its codec.
