@@ -23,6 +23,9 @@ final class RegistryQuestions {
     private static final ProtobufKind<ChangeQueuesCommand, ChangedQueue> CHANGE =
             new ProtobufKind<>(27, ChangeQueuesCommand.parser(), ChangedQueue.parser());
 
+    /** A change without an answer cannot be repeated safely, so a busy leader gets time. */
+    private static final long COMMIT_MILLIS = 3_000;
+
     private final NodeContext node;
 
     RegistryQuestions(NodeContext node) {
@@ -41,6 +44,7 @@ final class RegistryQuestions {
                                 .askWhileConnected(
                                         leader,
                                         CHANGE.question(DefinitionCodec.encode(change)),
+                                        COMMIT_MILLIS,
                                         result -> answer.accept(read(result))),
                         () -> answer.accept(Questions.noLeader(GroupName.METADATA)));
     }

@@ -30,6 +30,9 @@ import java.util.stream.Collectors;
 
 /** Takes the requests of workers on this node, and finds their queues. It does nothing until a worker calls. Event loop only. */
 public final class QueueWork implements NodeService {
+    /** Covers a question to a leader that has frozen, so that its successor is asked too. */
+    private static final long PATIENCE_MILLIS = 2_500;
+
     /** @param topic empty for all topics of the queue */
     private record Selection(String queue, String topic) {}
 
@@ -52,7 +55,7 @@ public final class QueueWork implements NodeService {
     public QueueWork(NodeContext node) {
         this.node = node;
         this.leaders = new WorkQuestions(node);
-        this.attempts = new Attempts(node.loop(), node.observer(), "queues", node.questions()::limitMillis);
+        this.attempts = new Attempts(node.loop(), node.observer(), "queues", () -> PATIENCE_MILLIS);
         this.receipts = new ReceiptRouter(node, leaders, attempts);
     }
 

@@ -31,6 +31,9 @@ final class WorkQuestions {
     /** The leader reads and flushes before it answers. An answer that comes too late costs its records a lock time. */
     private static final long LOCK_WORK_MILLIS = 2_000;
 
+    /** A settlement is flushed too. It gets less time, because it can be repeated at the next leader. */
+    private static final long SETTLE_WORK_MILLIS = 1_000;
+
     private final NodeContext node;
 
     WorkQuestions(NodeContext node) {
@@ -50,7 +53,7 @@ final class WorkQuestions {
     }
 
     void settle(GroupName partition, String queue, WorkQuestion.Settle settle, Consumer<Result<WorkAnswer>> answer) {
-        ask(partition, about(queue).setSettle(settle), 0, answer);
+        ask(partition, about(queue).setSettle(settle), SETTLE_WORK_MILLIS, answer);
     }
 
     void awaitWork(GroupName partition, String queue, long millis, Consumer<Result<WorkAnswer>> answer) {

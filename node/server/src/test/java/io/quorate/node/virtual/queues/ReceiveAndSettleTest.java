@@ -13,6 +13,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.door.stream.UnreadBudget;
+import io.quorate.node.queues.api.QueueAdminApi;
 import io.quorate.node.queues.api.QueueApi.Received;
 import io.quorate.node.queues.api.QueueApi.Settled;
 import io.quorate.node.queues.work.Receipt;
@@ -238,6 +239,21 @@ class ReceiveAndSettleTest {
         assertEquals(Map.of(), workers.settle(follower, accept(held)).value().failed());
         cluster.append(jobs, plain("after"));
         assertEquals(List.of("after"), valuesOf(workers.await(waiting).value().records()));
+    }
+
+    @Test
+    @DisplayName("gives a leader more time for a commit than for a plain question")
+    void slowLeader() {
+        cluster.append(jobs, plain("a"));
+        QueueRecord held = workers.next(follower);
+        cluster.network().delay(PeerMessage.Answer.class::isInstance, 1_500);
+
+        assertEquals(Map.of(), workers.settle(follower, accept(held)).value().failed());
+
+        Answer<Boolean> deleted = new Answer<>();
+        VirtualCluster.valueOf(cluster.bystander(jobs).api().service(QueueAdminApi.class))
+                .delete(QUEUE, deleted::take);
+        assertTrue(workers.await(deleted).value());
     }
 
     @Test
