@@ -19,6 +19,10 @@ import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.compaction.BaseFiles;
+import io.quorate.node.replication.group.FieldWriter;
+import io.quorate.node.replication.queue.QueueCodec;
+import io.quorate.node.replication.queue.QueueCommand;
+import io.quorate.node.replication.queue.Row;
 import io.quorate.node.replication.sweep.PackLimits;
 import io.quorate.node.replication.sweep.PackStep;
 import io.quorate.node.replication.sweep.Step;
@@ -124,6 +128,31 @@ class LogVerbsTest {
                     new EntryId(4, ENTRIES + 1), EntryType.RECORDS, 38, claimed, 21_000, Payload.wrap(batch))));
             store.force();
         }
+    }
+
+    @Test
+    @DisplayName("dump the commands of queues, and pass over a command that only begins like one")
+    void queueCommands() {
+        QueueCommand take =
+                new QueueCommand.Take("mail", 7, 0, 3, true, List.of(Row.of(2, 0, Row.State.DELAYED, 5_000)));
+        Payload command = QueueCodec.write(new FieldWriter().number(1).number(4), List.of(take))
+                .toPayload();
+        try (DataDirectory data = DataDirectory.open(disk, directory.resolve("node"), "demo", 2, 0xabc);
+                LogStore store = open(data, 3)) {
+            store.append(List.of(
+                    new LogEntry(new EntryId(4, 21), EntryType.COMMAND, 38, 0, 0, command),
+                    new LogEntry(new EntryId(4, 22), EntryType.COMMAND, 38, 0, 0, Payload.wrap(new byte[] {1, 4, 9}))));
+            store.force();
+        }
+
+        Ran ran = cli.run("log", "dump", "node", "--group", "3", "--from", "21", "--records");
+
+        assertEquals(0, ran.exitCode(), ran.err());
+        assertEquals(
+                List.of(
+                        "\tqueueCommand \"take\", queue \"mail\", fromOffset 0, toOffset 3",
+                        "\trow 2, state \"delayed\", dueMs 5000"),
+                ran.out().lines().filter(line -> line.startsWith("\t")).toList());
     }
 
     @Test

@@ -90,6 +90,9 @@ class VerbsOnOneNodeTest {
         assertTrue(
                 cli().run("queue", "describe", "q1", "--settings").out().contains("lock.duration.ms\t120000\tqueue"));
         assertTrue(cli().run("explain", "--queue", "q1").out().startsWith("queue \"q1\" has 2 waiting, 0 running"));
+        assertEquals("q1\n", cli().run("names", "queue", "q1").out());
+        Ran declined = cli().typed("n\n").run("topic", "trim", "chores@1");
+        assertTrue(declined.err().contains("queue \"q1\" has 2 unfinished records in chores"), declined.err());
 
         Ran altered = cli().run("queue", "alter", "q1", "--dead-letters", "", "--max-deliveries", "3");
         assertTrue(altered.err().contains("dropped after 3 failures"), altered.err());

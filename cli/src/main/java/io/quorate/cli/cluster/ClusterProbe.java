@@ -46,7 +46,6 @@ import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.PartitionSummary;
-import io.quorate.v1.QueueSummary;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.Severity;
 import io.quorate.v1.TransactionServiceGrpc;
@@ -250,28 +249,16 @@ public final class ClusterProbe implements AutoCloseable {
                                 .setSeverity(Severity.SEVERITY_INFO)
                                 .setSentence("node " + node + " has not said whether any group is stuck")
                                 .build()));
-        queueSummaries(address, "", 1, patience).ifPresent(page -> findings.addAll(page.getFindingsList()));
+        findings.addAll(queues(address, ListQueueSummariesRequest.newBuilder().setLimit(1), patience)
+                .getFindingsList());
         return findings;
     }
 
-    /** The first page of the queues' names with this prefix; none if no node answers. */
-    public List<String> queues(Collection<String> addresses, String prefix, Duration patience) {
-        return queueSummaries(addresses, prefix, LARGEST_PAGE, patience).stream()
-                .flatMap(page -> page.getQueuesList().stream())
-                .map(QueueSummary::getName)
-                .toList();
-    }
-
-    private Optional<ListQueueSummariesResponse> queueSummaries(
-            Collection<String> addresses, String prefix, int limit, Duration patience) {
-        return askAny(
-                addresses,
-                patience,
-                InspectionServiceGrpc.getListQueueSummariesMethod(),
-                ListQueueSummariesRequest.newBuilder()
-                        .setPrefix(prefix)
-                        .setLimit(limit)
-                        .build());
+    /** A page of queues, from the first node that answers; empty if no node does. */
+    public ListQueueSummariesResponse queues(
+            Collection<String> addresses, ListQueueSummariesRequest.Builder request, Duration patience) {
+        return askAny(addresses, patience, InspectionServiceGrpc.getListQueueSummariesMethod(), request.build())
+                .orElse(ListQueueSummariesResponse.getDefaultInstance());
     }
 
     /** The lag of a consumer group, from the first node that answers; without partitions if no node does. */

@@ -11,6 +11,9 @@ import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.text.ShellWords;
 import io.quorate.v1.DescribeClusterResponse;
+import io.quorate.v1.ListQueueSummariesRequest;
+import io.quorate.v1.ListQueueSummariesResponse;
+import io.quorate.v1.QueueSummary;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.stream.Stream;
@@ -88,7 +91,12 @@ public final class NamesVerb extends ClientVerb {
             return harmless(probe.groups(bootstrap().addresses(), PATIENCE));
         }
         if (kind == Kind.QUEUE) {
-            return harmless(probe.queues(bootstrap().addresses(), typed, PATIENCE));
+            ListQueueSummariesResponse page = probe.queues(
+                    bootstrap().addresses(),
+                    ListQueueSummariesRequest.newBuilder().setPrefix(typed),
+                    PATIENCE);
+            return harmless(
+                    page.getQueuesList().stream().map(QueueSummary::getName).toList());
         }
         if (kind == Kind.TRANSACTION) {
             return harmless(probe.transactions(bootstrap().addresses(), PATIENCE));

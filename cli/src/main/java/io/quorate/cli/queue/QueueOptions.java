@@ -107,7 +107,8 @@ final class QueueOptions {
             return change.get();
         } catch (QuorateException e) {
             if (deadLetters == null
-                    || !String.valueOf(e.getMessage()).contains(QueueSetting.DEAD_LETTER_TOPIC.name())
+                    || e.kind() != QuorateException.Kind.INVALID_ARGUMENT
+                    || !deadLetters.equals(e.metadata().get("topic"))
                     || client.admin().listTopics().stream()
                             .anyMatch(topic -> topic.name().equals(deadLetters))) {
                 throw e;

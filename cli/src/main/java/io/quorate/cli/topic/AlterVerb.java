@@ -8,6 +8,7 @@ import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.output.TypedCommand;
+import io.quorate.cli.queue.UnfinishedWork;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
 import io.quorate.node.text.ByteSize;
@@ -93,8 +94,8 @@ final class AlterVerb extends ClientVerb {
     }
 
     private List<String> sentences(TopicPrice price) {
-        List<String> sentences = new ArrayList<>();
-        price.ofSettings(settings.options(), this::sizes).ifPresent(sentences::add);
+        UnfinishedWork work = new UnfinishedWork(clientConfig(), bootstrap().addresses(), timeout());
+        List<String> sentences = new ArrayList<>(work.addTo(price.ofSettings(settings.options(), this::sizes), name));
         price.ofQueues(settings.options()).ifPresent(sentences::add);
         price.ofCompaction(settings.options()).ifPresent(sentences::add);
         price.ofPartitions(partitions).ifPresent(sentences::add);

@@ -6,6 +6,7 @@ import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.output.Json;
+import io.quorate.cli.queue.UnfinishedWork;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,7 +35,8 @@ final class DeleteVerb extends ClientVerb {
     public Integer call() {
         try (QuorateClient client = connectToDestroy()) {
             TopicPrice price = new TopicPrice(client, name, timeout());
-            confirmation.require(terminal(), price.ofDeletion().stream().toList());
+            UnfinishedWork work = new UnfinishedWork(clientConfig(), bootstrap().addresses(), timeout());
+            confirmation.require(terminal(), work.addTo(price.ofDeletion(), name));
             client.admin().deleteTopic(name);
         }
         terminal().println(output.isJson() ? Json.write(Json.object("deleted", name)) : "deleted topic " + name);

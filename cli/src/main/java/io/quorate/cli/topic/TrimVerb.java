@@ -8,6 +8,7 @@ import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.output.Json;
+import io.quorate.cli.queue.UnfinishedWork;
 import io.quorate.client.Admin.TailInfo;
 import io.quorate.client.QuorateClient;
 import picocli.CommandLine.Command;
@@ -50,8 +51,8 @@ final class TrimVerb extends ClientVerb {
             number = partition.onlyPartition(client);
             long offset = partition.offset().getAsLong();
             TopicPrice price = new TopicPrice(client, partition.topic(), timeout());
-            confirmation.require(
-                    terminal(), price.ofTrim(number, offset).stream().toList());
+            UnfinishedWork work = new UnfinishedWork(clientConfig(), bootstrap().addresses(), timeout());
+            confirmation.require(terminal(), work.addTo(price.ofTrim(number, offset), partition.topic()));
             marks = client.admin().trim(partition.topic(), number, offset);
         }
         terminal()

@@ -16,7 +16,7 @@ const ORDERS = /** @type {const} */ ({health: 'LIST_ORDER_HEALTH', name: 'LIST_O
 const STATES = /** @type {const} */ ([
   ['waiting', 'Waiting', 'for a worker'],
   ['running', 'Running', 'locked for a worker'],
-  ['delayed', 'Delayed', 'scheduled, or in a back-off'],
+  ['delayed', 'Delayed', 'not due yet'],
   ['dead', 'Dead', 'since the last reset'],
 ]);
 

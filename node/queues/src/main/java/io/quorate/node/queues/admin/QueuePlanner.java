@@ -192,7 +192,8 @@ record QueuePlanner(MetadataStateMachine registry, ConsumerGroups groups, Cluste
                 .findFirst()
                 .or(() -> settings.deadLetterTopic()
                         .flatMap(topic -> flawOfDeadLetterTopic(topic, sources, kept.settings())
-                                .map(flaw -> SettingType.refusal(QueueSetting.DEAD_LETTER_TOPIC.name(), topic, flaw))))
+                                .map(flaw -> SettingType.refusal(QueueSetting.DEAD_LETTER_TOPIC.name(), topic, flaw)
+                                        .with("topic", topic))))
                 .or(() -> registry.queues().whyNoPlace(kept.name(), sources));
     }
 

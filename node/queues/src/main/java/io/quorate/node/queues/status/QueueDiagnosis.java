@@ -269,7 +269,7 @@ final class QueueDiagnosis {
         select(at -> at.getStatus().getBlockedRecords() > 0, QueuePartitionStatus::getBlockedRecords)
                 .ifPresent(some -> add(
                         Cause.KEYS_BLOCKED,
-                        Severity.INFO,
+                        isOverdue(some.worst().getCounts()) ? Severity.WARNING : Severity.INFO,
                         "earlier records with the same keys hold back "
                                 + count(some.sum(QueuePartitionStatus::getBlockedRecords), "record") + " in "
                                 + some.names() + "; the oldest unfinished one is " + some.oldestRecord(),
@@ -311,6 +311,11 @@ final class QueueDiagnosis {
                         some.waited() + ", and no worker has asked for at least "
                                 + TimeSpan.age(some.worst().getIdleMs()),
                         "start a worker, and check that it may read both the queue and the topic"));
+    }
+
+    /** An old record that is scheduled may be on time. */
+    private static boolean isOverdue(QueueCounts counts) {
+        return counts.getDelayed() == 0 && counts.getOldestAgeMs() >= LONG_MILLIS;
     }
 
     private static Severity byWait(Some some) {

@@ -56,6 +56,16 @@ class QueueDiagnosisTest {
     }
 
     @Test
+    @DisplayName("warns of a key that has held back its records for 15 minutes, unless they may be scheduled")
+    void key() {
+        status.setBlockedRecords(1).getCountsBuilder().setWaiting(11).setOldestAgeMs(900_000);
+        assertFalse(explain(report()).isWell());
+
+        status.getCountsBuilder().setDelayed(1);
+        assertTrue(explain(report()).isWell());
+    }
+
+    @Test
     @DisplayName("blames an open transaction, and not the workers")
     void transaction() {
         status.setStableOffset(40).setIdleMs(60_000);
