@@ -82,6 +82,7 @@ public final class ApiRights {
     private static final byte ANY = 1;
     private static final byte TOPIC_RESOURCE = 2;
     private static final byte BROKER_RESOURCE = 4;
+    private static final byte GROUP_RESOURCE = 32;
 
     /**
      * @param rights such as "read group shop"; none if a login is enough
@@ -129,6 +130,7 @@ public final class ApiRights {
         all.addTopics();
         all.addMembers();
         all.addOffsets(id);
+        all.addShares(id);
         all.addTransactions(id);
         all.addSettings();
         all.addPlacements();
@@ -332,6 +334,17 @@ public final class ApiRights {
                         .setPartitions(List.of(new OffsetCommitRequestData.OffsetCommitRequestPartition()))));
     }
 
+    private void addShares(Uuid id) {
+        Shares member = new Shares(prefix + "jobs", "member");
+        add("read group jobs, read topic orders", member.join(topic));
+        add("read group jobs, read topic orders", member.fetch(0, id, 0));
+        add("read group jobs", member.acknowledge(0, id, 0));
+        add("describe group jobs", member.describe());
+        add("describe group jobs, describe topic orders", member.offsets(topic));
+        add("delete group jobs, read topic orders", member.reset(topic, 0, 0));
+        add("delete group jobs, describe topic orders", member.deleteOffsets(topic));
+    }
+
     private void addTransactions(Uuid id) {
         add(
                 "describe transaction pay",
@@ -401,6 +414,7 @@ public final class ApiRights {
     private void addSettings() {
         add("describe_configs topic orders", describeConfigs(TOPIC_RESOURCE, topic));
         add("describe_configs cluster", "of a broker", describeConfigs(BROKER_RESOURCE, ""));
+        add("describe_configs group jobs", "of a group", describeConfigs(GROUP_RESOURCE, prefix + "jobs"));
         add("describe_configs cluster", new ListConfigResourcesRequestData());
         AlterConfigsRequestData replace = new AlterConfigsRequestData();
         replace.resources()
@@ -414,6 +428,7 @@ public final class ApiRights {
                 "of a setting that can delete records",
                 setConfig(TOPIC_RESOURCE, topic, "retention.ms").setValidateOnly(true));
         add("alter_configs cluster", "of the default broker", setConfig(BROKER_RESOURCE, "", "num.partitions"));
+        add("alter_configs group jobs", "of a group", setConfig(GROUP_RESOURCE, prefix + "jobs", "queue.backoff.ms"));
     }
 
     private static ApiMessage describeConfigs(byte type, String name) {

@@ -331,8 +331,14 @@ class CallerMatrixTest {
                 "describe group mixed",
                 "describe group classic",
                 "describe group modern",
+                "describe group shared",
                 "describe_configs cluster"));
+        Shares shared = new Shares("shared", "member");
+        ask(admin, shared.join("orders", "secret"));
+        ask(admin, new Shares("secret-jobs", "member").join("orders"));
         List<ApiMessage> questions = List.of(
+                shared.describe(),
+                shared.offsets(null),
                 new MetadataRequestData().setTopics(null),
                 new ListGroupsRequestData(),
                 new DescribeGroupsRequestData().setGroups(List.of("classic")),
@@ -399,6 +405,8 @@ class CallerMatrixTest {
                 ApiRights.produce("", secret),
                 ApiRights.fetch("", secret, 0),
                 ApiRights.commit("shop", "", secret),
+                new Shares("shop", "member").fetch(0, secret, 0),
+                new Shares("shop", "member").acknowledge(1, secret, 0, Shares.Ack.of(0, 0, Shares.ACCEPT)),
                 new MetadataRequestData()
                         .setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setTopicId(secret))),
                 new DeleteTopicsRequestData()
@@ -475,6 +483,26 @@ class CallerMatrixTest {
                     "the end of a deleted user's connections",
                     SecuredKafka.REVOCATION,
                     () -> assertTrue(producer.isClosedByNode() && consumer.isClosedByNode()));
+        }
+    }
+
+    @Test
+    @DisplayName("gives no record to a share fetch that has lost its right while it waited")
+    void revokesShareFetch() {
+        Uuid id = create("tasks");
+        Shares member = new Shares("tasks", "member");
+        Rule reading = ApiRights.allow("ida", "read topic tasks");
+        kafka.security.createUser(NewUser.named("ida"));
+        kafka.security.addRules(List.of(reading, ApiRights.allow("ida", "read group tasks")));
+        assertEquals(Set.of(), errorsIn(ask(admin, member.join("tasks"))));
+        try (RawClient ida = kafka.connectAs("ida")) {
+            assertFalse(isDenial(ask(ida, member.fetch(0, id, 0))));
+            ida.send(member.fetch(1, id, 0).setMaxWaitMs(600_000), 2);
+
+            kafka.security.removeRules(List.of(reading));
+            ask(admin, ApiRights.produce("tasks", id));
+
+            assertEquals(Set.of(Errors.TOPIC_AUTHORIZATION_FAILED), errorsIn(ida.receive(ApiMessage.class)));
         }
     }
 

@@ -218,7 +218,7 @@ class ClassicGroupApisTest {
                     version < 6 ? Errors.NONE : Errors.GROUP_ID_NOT_FOUND,
                     groups.get(1).errorCode());
             assertEquals(
-                    version < 3 ? Integer.MIN_VALUE : 0b1_0100_1000,
+                    version < 3 ? Integer.MIN_VALUE : 0b1101_0100_1000,
                     groups.get(0).authorizedOperations());
             DescribedGroupMember member = groups.get(0).members().get(0);
             assertEquals("raw /127.0.0.1", member.clientId() + " " + member.clientHost());

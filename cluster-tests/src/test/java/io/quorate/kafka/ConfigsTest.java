@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka;
 
+import static io.quorate.kafka.ConfigsTest.assertRefused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -229,7 +230,7 @@ class ConfigsTest {
             assertRefused(error, alter(topic, op(OpType.SET, "segment.ms", "1")));
         }
         assertRefused(
-                Errors.INVALID_REQUEST,
+                Errors.INVALID_CONFIG,
                 alter(new ConfigResource(ConfigResource.Type.GROUP, "g"), op(OpType.SET, "a", "1")));
     }
 

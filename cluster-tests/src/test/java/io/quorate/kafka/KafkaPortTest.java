@@ -76,7 +76,7 @@ class KafkaPortTest {
                 arguments("a length of 2 GiB", hex("7fffffff")),
                 arguments("a frame that is too short for a header", hex("00000002")),
                 arguments("an unknown API, before the rest of its frame", hex("00100000" + "7fff0000")),
-                arguments("an API of share groups", hex("00000040" + "004c0000")),
+                arguments("an API of the groups of Streams", hex("00000040" + "00580000")),
                 arguments("a version from the future", hex("00000040" + "00030063")),
                 arguments("a large ApiVersions before a login", hex("00100000" + "00120000")),
                 arguments("two billion topics", hex("0000000e" + "00030001" + "00000001" + "ffff" + "7fffffff")),

@@ -149,6 +149,7 @@ class ListenersTest {
                             new FindCoordinatorRequestData().setKey("pay").setKeyType((byte) 1), 3, ApiMessage.class),
                     client.call(produce, Produces.BY_NAME, ApiMessage.class),
                     client.call(fetch, RawFetch.NEWEST, ApiMessage.class),
+                    client.call(new Shares("jobs", "member").fetch(0, topicId, partition), 2, ApiMessage.class),
                     client.call(new DescribeConfigsRequestData().setResources(List.of(configs)), 4, ApiMessage.class));
         }
     }

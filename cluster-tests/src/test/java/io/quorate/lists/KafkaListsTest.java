@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 import io.quorate.kafka.RawClient;
 import java.io.UncheckedIOException;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -23,6 +24,8 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterAll;
@@ -94,6 +97,29 @@ class KafkaListsTest {
                         "subscribed_topic_names",
                         TOPIC));
         row(ApiMessageType.CONSUMER_GROUP_DESCRIBE, 10_000, Map.of("group_ids", GROUP));
+        Map<String, Object> sharing = Map.of(
+                "group_id",
+                "shared",
+                "member_id",
+                "m",
+                "rack_id",
+                "a",
+                "topic_name",
+                TOPIC,
+                "max_records",
+                1,
+                "max_bytes",
+                1);
+        row(ApiMessageType.SHARE_GROUP_HEARTBEAT, 1_000, sharing);
+        row(ApiMessageType.SHARE_GROUP_DESCRIBE, 10_000, Map.of("group_ids", "shared"));
+        Map<String, Object> inSession = new HashMap<>(sharing);
+        inSession.put("share_session_epoch", 1);
+        row(ApiMessageType.SHARE_FETCH, NO_LIMIT, inSession);
+        row(ApiMessageType.SHARE_ACKNOWLEDGE, NO_LIMIT, inSession);
+        row(ApiMessageType.DESCRIBE_SHARE_GROUP_OFFSETS, NO_LIMIT, sharing);
+        Map<String, Object> withoutMembers = Map.of("group_id", "idle", "topic_name", TOPIC);
+        row(ApiMessageType.ALTER_SHARE_GROUP_OFFSETS, NO_LIMIT, withoutMembers);
+        row(ApiMessageType.DELETE_SHARE_GROUP_OFFSETS, NO_LIMIT, withoutMembers);
         row(ApiMessageType.ADD_PARTITIONS_TO_TXN, NO_LIMIT, Map.of("v3_and_below_transactional_id", "pay"));
         row(ApiMessageType.LIST_TRANSACTIONS, NO_LIMIT, Map.of());
         row(ApiMessageType.DESCRIBE_TRANSACTIONS, NO_LIMIT, Map.of("transactional_ids", "pay"));
@@ -186,6 +212,12 @@ class KafkaListsTest {
 
     private static boolean isAnswered(byte[] frame) {
         try (RawClient client = new RawClient(node.kafkaAddress)) {
+            ApiMessageType api =
+                    ApiMessageType.fromApiKey(ByteBuffer.wrap(frame).getShort(Integer.BYTES));
+            if (api == ApiMessageType.SHARE_FETCH || api == ApiMessageType.SHARE_ACKNOWLEDGE) {
+                // These do their work only in a session.
+                client.call(new ShareFetchRequestData().setGroupId("shared").setMemberId("m"), 2, ApiMessage.class);
+            }
             client.write(frame);
             client.readFrame();
             return true;

@@ -12,6 +12,7 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Properties;
 import java.util.regex.Pattern;
@@ -112,6 +113,7 @@ public final class ToolsDriver {
                         "0",
                         "--start-offset",
                         words[2]);
+            case "run" -> find("(\\S+)", words[1], Arrays.copyOfRange(words, 2, words.length));
             default -> throw new IllegalArgumentException(words[0]);
         };
     }

@@ -42,7 +42,7 @@ final class BrokerSettings implements Story {
             new Edit("node.id", Configs.SET, "2"));
 
     private static final String SHOWN = "the settings that a broker shows";
-    private static final String CHANGED = "settings of brokers, groups and loggers";
+    private static final String CHANGED = "settings of brokers and loggers";
 
     /** Quorate must show these. */
     private static final Set<String> READ_BY_TOOLS = Set.of(
@@ -149,12 +149,12 @@ final class BrokerSettings implements Story {
                 Accepted.answer(
                         CHANGED,
                         d -> d.at("DescribeConfigs results.errorCode")
-                                && d.key().matches("(8|16|32) .*")
+                                && d.key().matches("(8|16) .*")
                                 && d.is("NONE", "INVALID_REQUEST")),
                 Accepted.answer(
                         CHANGED,
                         d -> d.at("ListConfigResources configResources")
-                                && d.key().matches("(8|32) .*")
+                                && d.key().matches("8 .*")
                                 && d.quorate().equals(Difference.ABSENT)),
                 Accepted.effect(
                         CHANGED,

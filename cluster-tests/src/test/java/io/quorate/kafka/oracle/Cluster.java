@@ -34,9 +34,9 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 /** Asks about versions, nodes, disks and the quorum, and for elections and reassignments. */
 final class Cluster implements Story {
     private static final String SERVED = "requests and features";
-    private static final String FEATURES = "group.version|transaction.version";
+    private static final String FEATURES = "group.version|share.version|transaction.version";
     private static final String NOT_SERVED =
-            ".*(Share|Streams|DelegationToken|Telemetry|RaftVoter|Unregister).*|AlterReplicaLogDirs|DescribeTopicPartitions|UpdateFeatures";
+            ".*(ShareGroupState|Streams|DelegationToken|Telemetry|RaftVoter|Unregister).*|AlterReplicaLogDirs|DescribeTopicPartitions|UpdateFeatures";
 
     private static final DescribeQuorumRequestData QUORUM =
             new DescribeQuorumRequestData().setTopics(List.of(quorumOf("__cluster_metadata", 0)));

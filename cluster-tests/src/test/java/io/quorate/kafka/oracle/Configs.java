@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 record Configs(int type, String name) {
     static final int TOPIC = 2;
     static final int BROKER = 4;
+    static final int GROUP = 32;
 
     static final int SET = 0;
     static final int DELETE = 1;

@@ -36,6 +36,7 @@ class KafkaOracleTest {
             new Offsets(),
             new ClassicGroups(),
             new ConsumerGroups(),
+            new ShareGroups(),
             new Transactions());
 
     /** As many as the request with the most versions has, and a few for the sequences that end early. */

@@ -108,9 +108,6 @@ final class Offsets implements Story {
                                 && d.is(NONE, INVALID_REQUEST)
                                 && d.message().contains("has 0 bytes")),
                 Accepted.answer(
-                        "settings of brokers, groups and loggers",
-                        d -> d.field().equals("groups.authorizedOperations") && d.is(3400, 328)),
-                Accepted.answer(
                         "the protocol of a group without members",
                         d -> (d.field().equals("groups.protocolType") && d.is("", "consumer"))
                                 || (d.at("ListGroups groups.groupType") && d.is("classic", "consumer"))

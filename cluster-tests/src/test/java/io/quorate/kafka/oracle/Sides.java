@@ -67,6 +67,10 @@ final class Sides implements AutoCloseable {
                 "broker.rack=a",
                 "log.initial.task.delay.ms=86400000", // Retention would delete the records with old timestamps.
                 "group.consumer.assignment.interval.ms=0",
+                "group.share.assignment.interval.ms=0",
+                "share.coordinator.state.topic.num.partitions=1",
+                "share.coordinator.state.topic.replication.factor=1",
+                "share.coordinator.state.topic.min.isr=1",
                 "controller.quorum.append.linger.ms=0",
                 "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                 "super.users=User:ANONYMOUS",

@@ -11,10 +11,8 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SettingType;
 import io.quorate.node.cluster.queue.QueueDefinition;
-import io.quorate.node.cluster.security.Operation;
 import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Grant;
-import io.quorate.node.door.access.Right;
 import io.quorate.node.queues.api.QueueActions;
 import io.quorate.node.queues.api.QueueAdminApi;
 import java.util.List;
@@ -42,10 +40,10 @@ final class GroupConfigs {
     }
 
     static Result<List<ConfigValue>> describe(Grant grant, String group) {
-        Action describing = Action.needs("DescribeQueue", Right.group(Operation.DESCRIBE_CONFIGS, group));
-        return settingsOf(grant, group, describing).map(settings -> QueueSetting.all().values().stream()
-                .map(row -> valueOf(row, settings))
-                .toList());
+        return settingsOf(grant, group, QueueActions.describeSettings(group))
+                .map(settings -> QueueSetting.all().values().stream()
+                        .map(row -> valueOf(row, settings))
+                        .toList());
     }
 
     private static ConfigValue valueOf(QueueSetting<?> row, QueueSettings settings) {

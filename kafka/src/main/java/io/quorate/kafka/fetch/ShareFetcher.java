@@ -103,7 +103,10 @@ final class ShareFetcher {
             return Optional.ofNullable(session);
         } else if (asked.epoch() == ShareRequest.OPEN) {
             response.refuse(Errors.INVALID_SHARE_SESSION_EPOCH, "only a fetch opens a share session");
-        } else if (session == null || !session.queue().equals(asked.group()) || !memberId.equals(asked.memberId())) {
+        } else if (session == null
+                || !session.isOpen()
+                || !session.queue().equals(asked.group())
+                || !memberId.equals(asked.memberId())) {
             response.refuse(Errors.SHARE_SESSION_NOT_FOUND, "this connection has no share session of this member");
         } else if (asked.epoch() != nextEpoch && asked.epoch() != ShareRequest.CLOSE) {
             response.refuse(Errors.INVALID_SHARE_SESSION_EPOCH, "the share session expects the epoch " + nextEpoch);
@@ -204,8 +207,7 @@ final class ShareFetcher {
                                 partition -> known.put(partition, key), unknown -> response.addRefusal(key, unknown));
             };
             Steps.each(request, List.copyOf(partitions), lookUp, () -> {
-                if (partitions.isEmpty()) {
-                    // That also holds if the session has ended meanwhile.
+                if (partitions.isEmpty() || !open.isOpen()) {
                     done.run();
                 } else {
                     open.fetch(

@@ -15,6 +15,7 @@ import io.quorate.node.groups.api.GroupOffsets.Target;
 import io.quorate.node.queues.api.QueueActions;
 import io.quorate.node.queues.api.QueueAdminApi;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,7 +65,10 @@ record ShareOffsetChanges(NamedTopics names) {
                                             rows.add(rowOf(topic, result));
                                             next.run();
                                         }));
-        Steps.inTurn(request, request.body().topics(), step, () -> {
+        // Each reset is a change of the registry, so only the last mention of a topic counts.
+        Map<String, AlterShareGroupOffsetsRequestTopic> topics = new LinkedHashMap<>();
+        request.body().topics().forEach(topic -> topics.put(topic.topicName(), topic));
+        Steps.inTurn(request, topics.values(), step, () -> {
             KeyedRows.fillByName(
                     response.responses(),
                     rows,

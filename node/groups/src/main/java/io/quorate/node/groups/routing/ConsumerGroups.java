@@ -23,6 +23,7 @@ import io.quorate.node.replication.transaction.TransactionEnd;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.transactions.coordinator.StagedOffsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The parts of a node that serve consumer groups. They do nothing until a group is used. Event loop only. */
@@ -74,6 +75,11 @@ public final class ConsumerGroups implements ReportingService, StagedOffsets {
         RequestChecks.reset(reset)
                 .ifPresentOrElse(
                         invalid -> answer.accept(new Result.Refused<>(invalid)), () -> starts.find(reset, answer));
+    }
+
+    /** Returns the Raft group whose leader coordinates this name; empty until the first group has been used. */
+    public Optional<GroupName> homeOf(String group) {
+        return runtime.partitions() == 0 ? Optional.empty() : Optional.of(runtime.nameOf(runtime.homeOf(group)));
     }
 
     public GroupFigures figures() {

@@ -4,6 +4,7 @@ package io.quorate.node.queues.api;
 import static io.quorate.node.cluster.security.Operation.ALTER_CONFIGS;
 import static io.quorate.node.cluster.security.Operation.DELETE;
 import static io.quorate.node.cluster.security.Operation.DESCRIBE;
+import static io.quorate.node.cluster.security.Operation.DESCRIBE_CONFIGS;
 import static io.quorate.node.cluster.security.Operation.READ;
 import static io.quorate.node.cluster.security.Operation.WRITE;
 import static io.quorate.node.door.access.Action.anyUser;
@@ -39,6 +40,10 @@ public final class QueueActions {
 
     public static Action describe(String queue) {
         return needs("DescribeQueue", group(DESCRIBE, queue));
+    }
+
+    public static Action describeSettings(String queue) {
+        return needs("DescribeQueue", group(DESCRIBE_CONFIGS, queue));
     }
 
     public static Action create(String queue, Stream<String> topics) {

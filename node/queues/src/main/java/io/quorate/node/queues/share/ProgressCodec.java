@@ -8,6 +8,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.coordinator.Attempts;
 import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.queue.QueueFigures;
 import java.util.List;
 import java.util.function.Consumer;
@@ -34,7 +35,7 @@ final class ProgressCodec {
                 .build();
         node.questions()
                 .askLeader(
-                        ShareSessions.nameOf(partition),
+                        new GroupName(partition.groupId(), partition.topic(), partition.partition()),
                         KIND.question(request),
                         result -> answer.accept(result.map(
                                 found -> new ShareApi.Progress(found.getFirstUnfinished(), found.getLag()))));

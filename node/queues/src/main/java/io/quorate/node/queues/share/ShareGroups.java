@@ -8,7 +8,6 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.coordinator.CoordinatorLocation;
-import io.quorate.node.cluster.coordinator.CoordinatorRuntime;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.queue.QueueDefinition;
@@ -17,6 +16,7 @@ import io.quorate.node.cluster.service.NodeService;
 import io.quorate.node.door.quota.Tenant;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.api.HeartbeatApi;
+import io.quorate.node.groups.routing.ConsumerGroups;
 import io.quorate.node.queues.api.QueueAdminApi;
 import io.quorate.node.replication.group.GroupName;
 import java.util.List;
@@ -163,10 +163,10 @@ public final class ShareGroups implements NodeService, ShareApi {
 
     /** The registry's leader stands in until the first group has created the coordinators. */
     private boolean isCoordinatedHere(String queue) {
-        List<TopicPartition> homes = catalog.partitionsOf(GroupApi.TOPIC);
-        GroupName home = homes.isEmpty()
-                ? GroupName.METADATA
-                : ShareSessions.nameOf(homes.get(CoordinatorRuntime.partitionOf(queue, homes.size())));
+        GroupName home = node.services()
+                .find(ConsumerGroups.class)
+                .flatMap(consumers -> consumers.homeOf(queue))
+                .orElse(GroupName.METADATA);
         return node.locator().leaderOf(home).equals(Optional.of(node.self()));
     }
 
@@ -190,5 +190,10 @@ public final class ShareGroups implements NodeService, ShareApi {
                 isCoordinatedHere(queue) ? sessions.settingsOf(queue).get(QueueSetting.SESSION_MS) : 0));
         groups.values().removeIf(members -> members.size() == 0);
         sessions.forgetExpiredLocks();
+    }
+
+    @Override
+    public void stop() {
+        sessions.closeAll();
     }
 }

@@ -89,6 +89,11 @@ public final class ShareSession {
         return queue;
     }
 
+    /** A connection can outlive its session: the node replaces its services when it copies the registry anew. */
+    public boolean isOpen() {
+        return all.isOpen(this);
+    }
+
     public int lockMillis() {
         return Math.toIntExact(all.settingsOf(queue).lockMillis());
     }

@@ -3,7 +3,6 @@ package io.quorate.node.queues.share;
 
 import io.quorate.node.api.QueueSettings;
 import io.quorate.node.api.Result;
-import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.door.quota.Tenant;
@@ -35,10 +34,6 @@ final class ShareSessions {
         this.node = node;
     }
 
-    static GroupName nameOf(TopicPartition partition) {
-        return new GroupName(partition.groupId(), partition.topic(), partition.partition());
-    }
-
     ShareSession open(String queue, Tenant tenant) {
         ShareSession session = new ShareSession(this, queue, tenant);
         open.add(session);
@@ -47,6 +42,14 @@ final class ShareSessions {
 
     void onClosed(ShareSession session) {
         open.remove(session);
+    }
+
+    boolean isOpen(ShareSession session) {
+        return open.contains(session);
+    }
+
+    void closeAll() {
+        List.copyOf(open).forEach(ShareSession::close);
     }
 
     void forgetExpiredLocks() {
