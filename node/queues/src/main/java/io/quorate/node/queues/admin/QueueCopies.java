@@ -22,11 +22,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 
 /** Shows the registry's queues to the partitions on this node, and passes their wishes for room on. Event loop only. */
 final class QueueCopies implements QueueRegistry {
     /** Bounds the work of one entry of the registry. */
     private static final int MAX_WISHES = 500;
+
+    /** While no room is free, thousands of leaders repeat their wishes, and each look at the room goes through all pairs. */
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private record Asker(GroupName partition, String queue) {}
 
@@ -152,13 +156,16 @@ final class QueueCopies implements QueueRegistry {
             Map.Entry<Asker, Asked> next = all.next();
             ifUseful(next.getKey().partition(), next.getValue(), ledger).ifPresent(sent::add);
         }
-        isAsking = !sent.isEmpty();
-        if (isAsking) {
-            registry.propose(new QueueChange.Resize(limits.maxRows(), sent), result -> {
-                isAsking = false;
-                askSoon();
-            });
+        if (sent.isEmpty()) {
+            node.loop().schedule(PAUSE_NANOS, this::askAgain);
+        } else {
+            registry.propose(new QueueChange.Resize(limits.maxRows(), sent), result -> askAgain());
         }
+    }
+
+    private void askAgain() {
+        isAsking = false;
+        askSoon();
     }
 
     /** A leader repeats its wish. While no room is free, that must not write to the registry's log. */
