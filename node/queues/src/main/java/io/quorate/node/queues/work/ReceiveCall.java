@@ -12,8 +12,7 @@ import io.quorate.node.queues.api.QueueApi.Settled;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.ReceiveRequest;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -56,7 +55,7 @@ final class ReceiveCall {
     private final Runnable wake = this::advance;
 
     /** The partitions that the call must still ask itself. */
-    private final Deque<WorkFinder.Source> unasked = new ArrayDeque<>(0);
+    private List<WorkFinder.Source> unasked = List.of();
 
     /** Null until the queue is found. */
     private @Nullable WorkFinder finder;
@@ -136,7 +135,7 @@ final class ReceiveCall {
             timer.cancel();
             timer = node.loop().schedule(GRACE_NANOS, this::giveUp);
             if (waitMillis < TRUSTED_WAIT_MILLIS) {
-                unasked.addAll(finder.all());
+                unasked = finder.all();
             }
             advance();
         }
@@ -176,8 +175,10 @@ final class ReceiveCall {
         if (!memory.reserve(reserved, wake)) {
             return;
         }
-        WorkFinder.Source source = partitions.hasReady() ? partitions.nextReady() : unasked.element();
-        unasked.remove(source);
+        WorkFinder.Source source = partitions.hasReady() ? partitions.nextReady() : unasked.get(0);
+        if (!unasked.isEmpty() && unasked.get(0).equals(source)) {
+            unasked = unasked.subList(1, unasked.size());
+        }
         locking = true;
         EventLoop.Timer slow = node.loop().schedule(RESERVATION_NANOS, () -> hold(reserved));
         leaders.lock(source.name, queue, maxRecords, bytes, result -> {

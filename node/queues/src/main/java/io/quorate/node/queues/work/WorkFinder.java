@@ -6,8 +6,6 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.log.NodeId;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Knows which partitions of a queue have work, for all calls on this node that ask for the same topics. The calls take the ready
@@ -65,6 +64,9 @@ final class WorkFinder {
     private final Set<Source> ready = new LinkedHashSet<>();
     private final Map<Source, Refusal> paused = new LinkedHashMap<>();
 
+    /** All sources twice in a row, so that each rotation is a part of it. Thousands of calls share it. */
+    private List<Source> ring = List.of();
+
     /** Each wakes one idle call, the oldest first. */
     private final Set<Runnable> idle = new LinkedHashSet<>();
 
@@ -98,13 +100,14 @@ final class WorkFinder {
                 watch(added);
             }
         }
+        ring = Stream.concat(sources.values().stream(), sources.values().stream())
+                .toList();
     }
 
     /** Each list begins one partition later, so that no worker always asks the same one first. */
     List<Source> all() {
-        List<Source> all = new ArrayList<>(sources.values());
-        Collections.rotate(all, rotation--);
-        return all;
+        int first = Math.floorMod(rotation++, Math.max(1, sources.size()));
+        return ring.subList(first, first + sources.size());
     }
 
     long recordBytes() {
@@ -203,8 +206,17 @@ final class WorkFinder {
             return;
         }
         if (calls == 0) {
+            paused.remove(source);
             unwatched.add(source);
             return;
+        }
+        if (paused.containsKey(source)) {
+            // A healthy leader without work stays silent. The refusal holds until the next one would have come.
+            loop.schedule(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS), () -> {
+                if (question == source.question && source.asked.isPresent()) {
+                    paused.remove(source);
+                }
+            });
         }
         source.asked = leaders.leaderOf(source.name);
         leaders.awaitWork(source.name, queue, WATCH_MILLIS, result -> {
@@ -216,6 +228,7 @@ final class WorkFinder {
     }
 
     private void onWatched(Source source, WorkAnswer answer) {
+        paused.remove(source);
         if (answer.getHasWork()) {
             ready.add(source);
             wakeOne();
@@ -231,9 +244,6 @@ final class WorkFinder {
     }
 
     private void watchAfter(long millis, Source source) {
-        loop.schedule(TimeUnit.MILLISECONDS.toNanos(millis), () -> {
-            paused.remove(source);
-            watch(source);
-        });
+        loop.schedule(TimeUnit.MILLISECONDS.toNanos(millis), () -> watch(source));
     }
 }

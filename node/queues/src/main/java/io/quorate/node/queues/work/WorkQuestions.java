@@ -21,6 +21,7 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Carries the requests of workers to the leader of a partition, and serves them there. Event loop only. */
@@ -28,7 +29,7 @@ final class WorkQuestions {
     private static final ProtobufKind<WorkQuestion, WorkAnswer> KIND =
             new ProtobufKind<>(23, WorkQuestion.parser(), WorkAnswer.parser(), ProtobufKind.MAX_BYTES_WITH_BATCH);
 
-    /** The leader reads and flushes before it answers. An answer that comes too late costs its records a lock time. */
+    /** The leader reads and flushes before it answers. An answer that is lost costs its records a lock time. */
     private static final long LOCK_WORK_MILLIS = 2_000;
 
     /** A settlement is flushed too. It gets less time, because it can be repeated at the next leader. */
@@ -38,7 +39,7 @@ final class WorkQuestions {
 
     WorkQuestions(NodeContext node) {
         this.node = node;
-        KIND.register(node.questions(), this::serve);
+        KIND.register(node.questions(), this::serveOtherNode);
     }
 
     /** Empty also if the leader is known to be down, so that no request waits for it. */
@@ -90,6 +91,24 @@ final class WorkQuestions {
         } else {
             node.questions().askWhileConnected(leader.get(), KIND.question(question), workMillis, later);
         }
+    }
+
+    /** The other node has given up on a lock that took too long. Its records must not lose a delivery that no worker has seen. */
+    private void serveOtherNode(WorkQuestion question, Consumer<Result<WorkAnswer>> answer) {
+        long beganNanos = node.loop().clock().nanoTime();
+        serve(question, result -> {
+            long millis = TimeUnit.NANOSECONDS.toMillis(node.loop().clock().nanoTime() - beganNanos);
+            if (millis >= node.questions().limitMillis() + LOCK_WORK_MILLIS
+                    && result instanceof Result.Ok<WorkAnswer> locked
+                    && locked.value().getRangesCount() > 0) {
+                node.loop().execute(() -> node.registry()
+                        .nameOf(question.getGroupId())
+                        .ifPresent(partition -> handBack(partition, question.getQueue(), locked.value())));
+                answer.accept(new Result.Refused<>(WorkLimits.noAnswer()));
+            } else {
+                answer.accept(result);
+            }
+        });
     }
 
     private void serve(WorkQuestion question, Consumer<Result<WorkAnswer>> answer) {

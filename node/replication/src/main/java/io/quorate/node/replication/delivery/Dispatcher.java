@@ -166,8 +166,12 @@ public final class Dispatcher {
         }
         if (!selection.isEmpty()) {
             List<Delivery.Range> ranges = rangesOf(selection.rows());
-            cutAndCommit(
-                    selection, batches -> startLock(new Delivery(epoch, lock, lockMillis, ranges, batches)), answer);
+            Function<List<StoredBatch>, Delivery> delivery =
+                    batches -> new Delivery(epoch, lock, lockMillis, ranges, batches);
+            cutAndCommit(selection, delivery, result -> {
+                result.ifOkOrElse(this::startLock, refusal -> takeBack(delivery.apply(List.of())));
+                answer.accept(result);
+            });
         } else if (mayWait && picker.isSearching()) {
             return false;
         } else {
@@ -197,18 +201,28 @@ public final class Dispatcher {
     }
 
     /** A slow commit must not use up the worker's time. */
-    private Delivery startLock(Delivery delivery) {
+    private void startLock(Delivery delivery) {
         if (!isClosed) {
             delivery.settlements(Settlement.Action.RENEW).forEach(state::settle);
             setTimer();
         }
-        return delivery;
+    }
+
+    /** No worker has these records, and their lock would never end. */
+    private void takeBack(Delivery refused) {
+        refused.settlements(Settlement.Action.RETURN).forEach(state::settle);
+        term.loop().execute(this::step);
     }
 
     private boolean tryReadDead(Selection selection, boolean mayWait, Consumer<Result<DeadRecords>> answer) {
         picker.pickDead(selection);
         if (selection.isEmpty() && mayWait && picker.isSearchingDead()) {
             return false;
+        }
+        Optional<Refusal> failure = picker.failureOfDead();
+        if (selection.isEmpty() && failure.isPresent()) {
+            later(answer, new Result.Refused<>(failure.get()));
+            return true;
         }
         List<DeadRecords.Dead> dead = selection.rows().stream()
                 .map(row -> new DeadRecords.Dead(
@@ -274,8 +288,9 @@ public final class Dispatcher {
         serve(deadReads);
         serve(locks);
         if (!watchers.isEmpty() && picker.hasWork()) {
-            List.copyOf(watchers).forEach(watcher -> watcher.end(new Result.Ok<>(true)));
+            endWatchers(new Result.Ok<>(true));
         }
+        picker.failure().ifPresent(failure -> endWatchers(new Result.Refused<>(failure)));
         if (isSurveying) {
             picker.survey();
             isSurveying = picker.isSearching();
@@ -359,7 +374,11 @@ public final class Dispatcher {
             line.forEach(pending -> pending.refuse().accept(refusal));
             line.clear();
         }
-        List.copyOf(watchers).forEach(watcher -> watcher.end(new Result.Refused<>(refusal)));
+        endWatchers(new Result.Refused<>(refusal));
+    }
+
+    private void endWatchers(Result<Boolean> result) {
+        List.copyOf(watchers).forEach(watcher -> watcher.end(result));
     }
 
     QueueFigures figures() {

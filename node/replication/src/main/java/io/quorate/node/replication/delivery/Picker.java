@@ -77,9 +77,21 @@ final class Picker {
         return needsAnotherTurn() || deadReader.isWorthWaiting();
     }
 
-    /** Says why the cursor cannot go on. */
+    /** Says why a record that is next cannot be read. Such a queue must not look empty. */
     Optional<Refusal> failure() {
-        return newReader.failure();
+        return newReader
+                .failureAt(state.cursor())
+                .or(() -> failureOf(rows.ready.first(), readyReader))
+                .or(() -> failureOf(rows.cold.first(), coldReader))
+                .filter(failure -> state.freeLocks() > 0);
+    }
+
+    private static Optional<Refusal> failureOf(@Nullable Row row, SpanReader reader) {
+        return row == null ? Optional.empty() : reader.failureAt(row.offset());
+    }
+
+    Optional<Refusal> failureOfDead() {
+        return failureOf(rows.dead.first(), deadReader);
     }
 
     /** @param lock must lock each chosen row at once, so that the next one sees its key and its room as taken */

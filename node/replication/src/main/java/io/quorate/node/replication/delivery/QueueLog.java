@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Commits the changes of a partition's queues, for one term. Those of one turn of the loop become one entry. While the log is slow,
@@ -19,7 +20,12 @@ final class QueueLog {
     private static final int ENTRIES_UNDER_WAY = 4;
     private static final int RETRY_MILLIS = 10;
 
-    private record Entry(List<QueueCommand> commands, List<Consumer<Result<Boolean>>> answers) {}
+    /** A leader may stay for long although the disks of its followers take no entry. Requests must not pile up meanwhile. */
+    private static final int STALL_MILLIS = 5_000;
+
+    private static final int CHECK_MILLIS = 500;
+
+    private record Entry(long sinceMillis, List<QueueCommand> commands, List<Consumer<Result<Boolean>>> answers) {}
 
     private final Term term;
     private final Supplier<List<QueueCommand>> changes;
@@ -29,6 +35,7 @@ final class QueueLog {
     private boolean isDue;
     private boolean isScheduled;
     private boolean isRetrying;
+    private boolean isChecking;
 
     /** @param changes gives those since its last call */
     QueueLog(Term term, Supplier<List<QueueCommand>> changes) {
@@ -59,6 +66,7 @@ final class QueueLog {
             isDue = false;
             collect();
             offerEntries();
+            checkLater();
         }
     }
 
@@ -69,7 +77,7 @@ final class QueueLog {
         for (QueueCommand command : changes.get()) {
             if (unproposed.isEmpty()
                     || rows + command.rows().size() > term.tuning().partRows()) {
-                unproposed.add(new Entry(new ArrayList<>(), new ArrayList<>()));
+                unproposed.add(new Entry(term.monotonicMillis(), new ArrayList<>(), new ArrayList<>()));
                 rows = 0;
             }
             unproposed.getLast().commands().add(command);
@@ -110,6 +118,40 @@ final class QueueLog {
                 propose();
             });
         }
+    }
+
+    private void checkLater() {
+        if (!isChecking) {
+            isChecking = true;
+            term.after(CHECK_MILLIS, () -> {
+                isChecking = false;
+                Entry oldest = proposed.isEmpty() ? unproposed.peek() : proposed.peek();
+                if (oldest != null) {
+                    checkLater();
+                    if (term.monotonicMillis() - oldest.sinceMillis() >= STALL_MILLIS) {
+                        refuseStalled();
+                    }
+                }
+            });
+        }
+    }
+
+    /** The changes stay, and are committed when the log goes on. */
+    private void refuseStalled() {
+        List<Consumer<Result<Boolean>>> answers = new ArrayList<>();
+        Stream.concat(proposed.stream(), unproposed.stream()).forEach(entry -> {
+            answers.addAll(entry.answers());
+            entry.answers().clear();
+        });
+        answers.addAll(waiting);
+        waiting.clear();
+        String message =
+                "a majority of " + term.partition().name().label() + " has not stored a change within " + STALL_MILLIS
+                        + " ms, so the outcome is unknown; ask again, and look at quorate cluster status if it lasts";
+        tell(
+                answers,
+                new Result.Refused<>(
+                        Refusal.of(Refusal.Reason.LEADERSHIP_LOST, message).retryAfter(CHECK_MILLIS)));
     }
 
     private void confirm(List<Consumer<Result<Boolean>>> answers) {

@@ -24,8 +24,11 @@ final class SpanReader {
     private final Runnable onProgress;
     private boolean isBusy;
     private long beganMillis;
-    /** Set during the pause. */
+    private boolean isPausing;
+    /** Of the last read that has ended. It holds while the read is repeated, which may take long. */
     private @Nullable Refusal failure;
+
+    private long failedOffset;
 
     /** @param onProgress runs when it is worth asking again */
     SpanReader(Term term, Runnable onProgress) {
@@ -35,11 +38,14 @@ final class SpanReader {
 
     /** Whether a read is under way that is not overdue. */
     boolean isWorthWaiting() {
-        return isBusy && failure == null && term.monotonicMillis() - beganMillis < PATIENCE_MILLIS;
+        return isBusy && !isPausing && term.monotonicMillis() - beganMillis < PATIENCE_MILLIS;
     }
 
-    Optional<Refusal> failure() {
-        return Optional.ofNullable(failure);
+    /** Empty also if another reader has brought the record meanwhile. */
+    Optional<Refusal> failureAt(long offset) {
+        return failure != null && offset == failedOffset && term.spans().at(offset) == null
+                ? Optional.of(failure)
+                : Optional.empty();
     }
 
     /** Returns the span with this offset if that is quick. Otherwise it starts to read, unless it is busy. */
@@ -62,7 +68,7 @@ final class SpanReader {
                 maxBytes,
                 () -> term.loop().run(this::resume),
                 chunk -> new Result.Ok<>(new Read(Span.of(offset, chunk), chunk.sizeBytes())),
-                result -> result.ifOkOrElse(this::onRead, this::onFailed));
+                result -> result.ifOkOrElse(this::onRead, refusal -> onFailed(offset, refusal)));
         return null;
     }
 
@@ -81,19 +87,22 @@ final class SpanReader {
     }
 
     private void onRead(Read read) {
+        failure = null;
         term.spans().add(read.spans(), read.chunkBytes());
         resume();
     }
 
-    private void onFailed(Refusal refusal) {
+    private void onFailed(long offset, Refusal refusal) {
         failure = refusal;
+        failedOffset = offset;
+        isPausing = true;
         term.after(PATIENCE_MILLIS, this::resume);
         term.loop().execute(onProgress);
     }
 
     private void resume() {
         isBusy = false;
-        failure = null;
+        isPausing = false;
         onProgress.run();
     }
 }

@@ -89,7 +89,8 @@ public interface Partitions {
 
     /**
      * Answers true as soon as a {@link #lock} would get a record, and false after the timeout. It locks nothing, and all who wait
-     * are woken. It cannot be cancelled, so a node's workers should share one such request.
+     * are woken. It cannot be cancelled, so a node's workers should share one such request. It is refused if
+     * records are due, and none can be read.
      */
     void awaitWork(GroupName name, String queue, long timeoutMillis, Consumer<Result<Boolean>> answer);
 

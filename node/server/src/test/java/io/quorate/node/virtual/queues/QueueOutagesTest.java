@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.queues;
+
+import static io.quorate.node.virtual.CompactedTopic.TABLE;
+import static io.quorate.node.virtual.VirtualCluster.plain;
+import static io.quorate.node.virtual.queues.Workers.QUEUE;
+import static io.quorate.node.virtual.queues.Workers.request;
+import static io.quorate.node.virtual.queues.Workers.valuesOf;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.QueueSetting;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.queues.letters.DeadLetterSender;
+import io.quorate.node.virtual.ArchivedCluster;
+import io.quorate.node.virtual.CompactedTopic;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.WorkedQueue;
+import io.quorate.v1.QueueRecord;
+import io.quorate.v1.Settlements;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName("A queue whose leader cannot commit or read")
+class QueueOutagesTest {
+    private VirtualCluster cluster;
+    private CompactedTopic topic;
+    private Workers workers;
+    private VirtualNode leader;
+
+    private void start(VirtualCluster started, TopicSettings settings) {
+        cluster = started;
+        topic = new CompactedTopic(cluster, settings);
+        cluster.topic("dead");
+        cluster.alter("dead", TopicSettings.Change.NONE.with(TopicSetting.TAKES_DEAD_LETTERS, true), 0)
+                .value();
+        workers = new Workers(cluster);
+        workers.createQueue(
+                Map.of(QueueSetting.LOCK_MS.name(), "1h", QueueSetting.DEAD_LETTER_TOPIC.name(), "dead"),
+                TABLE.topic());
+        leader = cluster.leader(TABLE);
+        cluster.append(TABLE, plain("a"));
+    }
+
+    private void exhaust(List<VirtualNode> nodes) {
+        nodes.forEach(node -> node.disk().leaveFree(VirtualCluster.DISK.criticalFreeBytes() / 2));
+        cluster.run(2_000);
+    }
+
+    private List<VirtualNode> followers() {
+        return cluster.all().stream().filter(node -> node != leader).toList();
+    }
+
+    private void freeDisks() {
+        cluster.all().forEach(node -> node.disk().limitCapacity(Long.MAX_VALUE));
+        cluster.run(3_000);
+    }
+
+    private Settlements.Builder acceptNext() {
+        return Settlements.newBuilder().addAccept(workers.next(leader).getReceipt());
+    }
+
+    private long lag() {
+        return new WorkedQueue(cluster, QUEUE, TABLE).figures().lag();
+    }
+
+    @Test
+    @DisplayName("goes on without one follower whose disk is exhausted, and that one catches up")
+    void oneExhaustedFollower() {
+        start(VirtualCluster.started(3), TopicSettings.DEFAULT);
+        exhaust(followers().subList(0, 1));
+
+        assertEquals(Map.of(), workers.settle(leader, acceptNext()).value().failed());
+
+        freeDisks();
+        leader.crash();
+        assertEquals(0, lag());
+    }
+
+    @Test
+    @DisplayName("answers a settlement in time although the disks of both followers are exhausted")
+    void stalledSettlement() {
+        start(VirtualCluster.started(3), TopicSettings.DEFAULT);
+        Settlements.Builder accept = acceptNext();
+        exhaust(followers());
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertEquals(
+                    Reason.LEADERSHIP_LOST,
+                    workers.settle(leader, accept).refusal().reason());
+        }
+
+        freeDisks();
+        assertEquals(Map.of(), workers.settle(leader, accept).value().failed());
+        assertEquals(0, lag());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3_100, 6_000})
+    @DisplayName("counts no delivery whose lock is committed after the asking node has given up")
+    void stalledLock(int stallMillis) {
+        start(VirtualCluster.started(3), TopicSettings.DEFAULT);
+        exhaust(followers());
+
+        VirtualCluster.Answer<?> late =
+                workers.begin(followers().get(0), request().setWaitMs(0));
+        cluster.run(stallMillis);
+        assertTrue(late.isRefused());
+
+        freeDisks();
+        assertEquals(
+                List.of(1),
+                workers.receive(leader, request().setWaitMs(0)).stream()
+                        .map(QueueRecord::getDeliveries)
+                        .toList());
+    }
+
+    private void startTiered() {
+        start(
+                new ArchivedCluster(1).cluster,
+                TopicSettings.DEFAULT
+                        .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
+                        .with(TopicSetting.LOCAL_RETENTION_MS, 0L)
+                        .with(TopicSetting.SEGMENT_MS, 1_000L));
+    }
+
+    /** The restart empties the caches. */
+    private void loseBucket() {
+        topic.await("the upload", () -> topic.base(leader).manifest().remoteBytes() > 0);
+        leader.crash();
+        leader.bucket.trouble = ArchiveTrouble.Kind.ABSENT;
+        leader.start();
+        cluster.awaitReady();
+        cluster.awaitLastingLeaders();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @DisplayName("does not look empty while its next record is in a bucket that fails")
+    void unreadableRecord(boolean hasRow) {
+        startTiered();
+        if (hasRow) {
+            workers.settle(
+                    leader,
+                    Settlements.newBuilder().addHandBack(workers.next(leader).getReceipt()));
+        }
+        loseBucket();
+
+        for (int waitMillis : List.of(0, 2_020)) {
+            VirtualCluster.Answer<?> answer =
+                    workers.await(workers.begin(leader, request().setWaitMs(waitMillis)));
+            assertTrue(
+                    answer.refusal().message().contains("bucket"),
+                    answer.refusal().message());
+        }
+
+        leader.bucket.trouble = null;
+        assertEquals(List.of("a"), valuesOf(workers.receive(leader, request())));
+    }
+
+    @Test
+    @DisplayName("names the bucket as the reason why a dead letter waits")
+    void unreadableDeadRecord() {
+        startTiered();
+        String receipt = workers.next(leader).getReceipt();
+        loseBucket();
+
+        workers.settle(leader, Settlements.newBuilder().addReject(receipt)).value();
+        cluster.run(2_000);
+
+        String why = VirtualCluster.valueOf(leader.api().service(DeadLetterSender.class))
+                .whyStuck(topic.groupId, QUEUE)
+                .orElse("no reason");
+        assertTrue(why.contains("bucket"), why);
+        leader.bucket.trouble = null;
+        cluster.poll("the dead letter", () -> lag() == 0);
+    }
+}
