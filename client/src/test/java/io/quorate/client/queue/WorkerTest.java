@@ -263,6 +263,38 @@ class WorkerTest {
     }
 
     @Test
+    @DisplayName("releases a job whose failure it cannot even describe, as when the heap is full")
+    void indescribable() throws Exception {
+        start(ONE_JOB, job -> {
+            throw new IOException() {
+                private static final long serialVersionUID = 1L;
+
+                @Override
+                public String getMessage() {
+                    throw new OutOfMemoryError();
+                }
+            };
+        });
+        deliver(LONG_LOCK, 0);
+
+        settles.take().answer(DONE);
+
+        assertEquals("jobs/0@0 RELEASED", heard.take());
+    }
+
+    @Test
+    @DisplayName("is not idle just because a Receive with settlements is empty, which it also is in an outage")
+    void idle() throws Exception {
+        start(WorkerConfig.DEFAULT.withIdleTimeout(Duration.ofNanos(1)), job -> {});
+        deliver(LONG_LOCK, 0);
+        assertEquals(1, deliver(LONG_LOCK).getSettle().getAcceptCount());
+
+        deliver(LONG_LOCK);
+
+        run.get();
+    }
+
+    @Test
     @DisplayName("can be closed by its own handler")
     void closedByHandler() throws Exception {
         start(WorkerConfig.DEFAULT, job -> worker.close());

@@ -58,8 +58,10 @@ final class Delivery implements Job {
             }
             thread = Thread.currentThread();
         }
+        boolean hasReturned = false;
         try {
             handler.handle(this);
+            hasReturned = true;
         } catch (Throwable failure) {
             if (verdict().equals(Verdict.ACCEPT)) {
                 release(Causes.describe(failure));
@@ -70,6 +72,10 @@ final class Delivery implements Job {
             }
         } finally {
             synchronized (lock) {
+                // Describing the failure can fail too, for example on a full heap.
+                if (!hasReturned && verdict.outcome() == Outcome.ACCEPTED) {
+                    verdict = Verdict.FAILED;
+                }
                 thread = null;
                 ended = true;
             }

@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 /** The outcome of a job, with its details. Jobs with equal verdicts can share a call. */
 record Verdict(Outcome outcome, String cause, OptionalLong delayMillis) {
     static final Verdict ACCEPT = new Verdict(Outcome.ACCEPTED, "");
+    static final Verdict FAILED = new Verdict(Outcome.RELEASED, "the handler has failed");
     static final Verdict HAND_BACK = new Verdict(Outcome.HANDED_BACK, "");
 
     Verdict {

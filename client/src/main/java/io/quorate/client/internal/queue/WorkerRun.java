@@ -180,6 +180,8 @@ final class WorkerRun {
                 .setWaitMs(WAIT_MILLIS);
         carried.ifPresent(message -> request.setSettle(message.settlements()));
         receiving = true;
+        // A Receive with settlements reports no outage, and a settlement under way may free the next record of a key.
+        boolean canShowIdleness = locks.isEmpty();
         long askedNanos = loop.nanoTime();
         route.call(
                 node,
@@ -189,6 +191,9 @@ final class WorkerRun {
                 answer -> post(() -> {
                     carried.ifPresent(message -> message.onAnswer(answer.getFailedList()));
                     onRecords(answer, askedNanos, work);
+                    if (jobsLeft == 0 || (canShowIdleness && isIdle())) {
+                        stopping = true;
+                    }
                 }),
                 refusal -> post(() -> {
                     carried.ifPresent(Locks.Message::repeat);
@@ -209,11 +214,11 @@ final class WorkerRun {
                 begin(job, work);
             }
         }
-        long idleNanos = running.isEmpty() ? loop.nanoTime() - idleSinceNanos : 0;
-        if (jobsLeft == 0
-                || idleNanos >= config.idleTimeout().map(Durations::nanos).orElse(Long.MAX_VALUE)) {
-            stopping = true;
-        }
+    }
+
+    private boolean isIdle() {
+        long limitNanos = config.idleTimeout().map(Durations::nanos).orElse(Long.MAX_VALUE);
+        return running.isEmpty() && loop.nanoTime() - idleSinceNanos >= limitNanos;
     }
 
     private void onRefusal(Failure refusal) {
