@@ -90,6 +90,13 @@ test('a dead letter goes back with the headers and time of its original, and tha
   assert.equal(deadLetter(spring('mail')).timestampMs, '1000');
 });
 
+test('the letter of a queue goes back without the headers for Kafka, and only if it has its record', () => {
+  const kafkas = topic => headers('__dlq.errors.', {topic, partition: '2', offset: '7', group: 'billing', 'delivery.count': '3', message: 'boom'});
+  assert.deepEqual(deadLetter([...OWN, ...kafkas('orders'), ...quorate()]).resent, [...OWN, {name: 'quorate.resent-for', value: 'billing'}]);
+  assert.deepEqual(deadLetter([...kafkas('earlier'), ...quorate()]).own, kafkas('earlier'));
+  assert.deepEqual(['boom', 'the record was not copied; boom'].map(cause => deadLetter([...kafkas('orders'), ...quorate({cause})]).lacksRecord), [false, true]);
+});
+
 test('of a record that was given up twice, the last origin counts', () => {
   assert.deepEqual([[...spring('first'), ...spring('second')], [...quorate(), ...connect], [...connect, ...quorate()]].map(all => deadLetter(all).topic), ['second', 'clicks', 'orders']);
 });

@@ -1,4 +1,4 @@
-// Reads the headers that mark a record which a consumer has given up. Any writer of the topic can set them.
+// Reads the headers that mark a record which a consumer or a queue has given up. Any writer of the topic can set them.
 import {bytesOf} from './content.js';
 
 /** @typedef {Api['TopicRecord']['headers']} RecordHeaders */
@@ -14,11 +14,17 @@ import {bytesOf} from './content.js';
  * @property {RecordHeaders} own the headers of the original
  * @property {RecordHeaders} resent those with which it goes back
  * @property {string} [timestampMs] that of the original, if the letter has another
- * @property {boolean} [native] written by Quorate's consumer
+ * @property {boolean} [native] written by Quorate's consumer or queue
+ * @property {boolean} [lacksRecord] a queue has not copied the original
  */
 
 const QUORATE = ['topic', 'partition', 'offset', 'group', 'reason', 'attempts', 'cause'].map(name => `quorate.dead.${name}`);
+const KAFKAS = ['topic', 'partition', 'offset', 'group', 'delivery.count', 'message'].map(name => `__dlq.errors.${name}`);
 const RESENT_FOR = 'quorate.resent-for';
+const NOT_COPIED = 'the record was not copied; ';
+
+/** @param {RecordHeaders} headers @param {string[]} names */
+const endWith = (headers, names) => names.every((name, at) => headers.at(at - names.length)?.name === name);
 
 /** The headers that begin with a prefix. A record that has failed twice has them twice, and the last one counts. @param {RecordHeaders} headers @param {string} prefix */
 function below(headers, prefix) {
@@ -44,10 +50,13 @@ const READERS = new Map(/** @type {[string, Reader][]} */ ([
   // As DeadLetter of the Java client reads and resends them.
   ['quorate.dead.topic', headers => {
     const {text} = below(headers, 'quorate.dead.');
-    const own = headers.slice(0, -QUORATE.length);
-    const who = text('group') ? `the group ${text('group')}` : 'a consumer';
-    return QUORATE.every((name, at) => headers.at(at - QUORATE.length)?.name === name) ? {
+    const before = headers.slice(0, -QUORATE.length);
+    const isOfQueue = endWith(before, KAFKAS) && before.at(-KAFKAS.length)?.value === text('topic');
+    const own = isOfQueue ? before.slice(0, -KAFKAS.length) : before;
+    const who = text('group') ? `the ${isOfQueue ? 'queue' : 'group'} ${text('group')}` : 'a consumer';
+    return endWith(headers, QUORATE) ? {
       topic: text('topic'), partition: text('partition'), offset: text('offset'), cause: text('cause'), trace: '', own, native: true,
+      lacksRecord: isOfQueue && text('cause').startsWith(NOT_COPIED),
       by: text('reason') === 'expired' ? who : `${who}, after ${text('attempts')} attempt${text('attempts') === '1' ? '' : 's'}`,
       resent: [...own.filter(({name}) => name !== RESENT_FOR), {name: RESENT_FOR, value: text('group')}],
     } : undefined;

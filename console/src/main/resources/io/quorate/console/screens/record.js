@@ -145,7 +145,8 @@ const headerList = headers => html`
 /** @param {string} topic @param {Api['TopicRecord']} record @param {import('../core/dead-letter.js').DeadLetter} letter */
 const deadLetterBox = (topic, record, letter) => html`
   <div class="dead-letter">
-    <div class="row">${status('warn', 'Dead letter')}${resend(topic, record, letter)}</div>
+    <div class="row">${status('warn', 'Dead letter')}${letter.lacksRecord
+      ? html`<span>It lacks its record. Open the origin to send that again.</span>` : resend(topic, record, letter)}</div>
     ${facts([
       ['Cause', letter.cause ? short(shortCause(letter.cause), undefined) : lacking('not given')],
       ['Origin', html`<a href=${recordLink(letter.topic, letter.partition, letter.offset)}>${letter.topic}/${letter.partition}@${letter.offset}</a>`],
