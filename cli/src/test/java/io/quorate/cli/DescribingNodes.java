@@ -15,6 +15,8 @@ import io.quorate.v1.Group;
 import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.ListGroupSummariesRequest;
 import io.quorate.v1.ListGroupSummariesResponse;
+import io.quorate.v1.ListQueueSummariesRequest;
+import io.quorate.v1.ListQueueSummariesResponse;
 import io.quorate.v1.NodeState;
 import io.quorate.v1.ReplicaRole;
 import io.quorate.v1.Topic;
@@ -51,6 +53,9 @@ final class DescribingNodes implements AutoCloseable {
     /** So many lists of groups lack a coordinator, as during its hand-over. */
     final AtomicInteger incompleteLists = new AtomicInteger();
 
+    /** The error with which each list of queues ends. */
+    volatile Status queueLists = Status.UNIMPLEMENTED;
+
     private final List<Server> servers = new ArrayList<>();
     private final List<DescribeClusterResponse> views = new CopyOnWriteArrayList<>();
 
@@ -70,7 +75,7 @@ final class DescribingNodes implements AutoCloseable {
             servers.add(NettyServerBuilder.forAddress(
                             new InetSocketAddress("127.0.0.1", 0), InsecureServerCredentials.create())
                     .addService(new Service(id))
-                    .addService(new GroupLists())
+                    .addService(new Summaries())
                     .build()
                     .start());
             common.addNodesBuilder().setNodeId(id).setClientAddress(address(id)).setState(NodeState.NODE_STATE_UP);
@@ -137,7 +142,13 @@ final class DescribingNodes implements AutoCloseable {
         servers.forEach(Server::shutdownNow);
     }
 
-    private final class GroupLists extends InspectionServiceGrpc.InspectionServiceImplBase {
+    private final class Summaries extends InspectionServiceGrpc.InspectionServiceImplBase {
+        @Override
+        public void listQueueSummaries(
+                ListQueueSummariesRequest request, StreamObserver<ListQueueSummariesResponse> client) {
+            client.onError(queueLists.asException());
+        }
+
         @Override
         public void listGroupSummaries(
                 ListGroupSummariesRequest request, StreamObserver<ListGroupSummariesResponse> client) {

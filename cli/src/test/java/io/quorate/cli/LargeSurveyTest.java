@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Status;
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.client.ClientConfig;
@@ -180,6 +181,19 @@ class LargeSurveyTest {
 
             assertEquals(ExitCode.OK, ran.exitCode(), ran::toString);
             assertEquals(lacksGroups, (ran.out() + ran.err()).contains("lacks the consumer groups"), ran::toString);
+        }
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"DEADLINE_EXCEEDED,true", "UNIMPLEMENTED,false"})
+    @DisplayName("says that it knows nothing of the queues, unless the node is too old to have any:")
+    void silentAboutQueues(Status.Code error, boolean isNoted) throws IOException {
+        try (DescribingNodes nodes = new DescribingNodes(3, 0)) {
+            nodes.queueLists = error.toStatus();
+
+            Ran ran = run(nodes.address(1), "cluster status");
+
+            assertEquals(isNoted, (ran.out() + ran.err()).contains("whether any queue"), ran::toString);
         }
     }
 

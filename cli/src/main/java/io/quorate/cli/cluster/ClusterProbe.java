@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.quorate.cli.base.CliException;
@@ -60,7 +61,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -113,6 +116,9 @@ public final class ClusterProbe implements AutoCloseable {
 
     /** By address: why the last question did not reach a node there. */
     private final Map<String, String> failures = new TreeMap<>();
+
+    /** The addresses whose nodes are too old to know their last question. */
+    private final Set<String> tooOld = new TreeSet<>();
 
     /** By node id: the address at which the node has described the cluster. */
     private final Map<Integer, String> reachedAt = new TreeMap<>();
@@ -245,13 +251,24 @@ public final class ClusterProbe implements AutoCloseable {
         groupSummaries(address, stuck, patience)
                 .ifPresentOrElse(
                         page -> findings.addAll(page.getFindingsList()),
-                        () -> findings.add(Finding.newBuilder()
-                                .setSeverity(Severity.SEVERITY_INFO)
-                                .setSentence("node " + node + " has not said whether any group is stuck")
-                                .build()));
-        findings.addAll(queues(address, ListQueueSummariesRequest.newBuilder().setLimit(1), patience)
-                .getFindingsList());
+                        () -> findings.add(silence(node, "any group is stuck")));
+        Optional<ListQueueSummariesResponse> queues = askAny(
+                address,
+                patience,
+                InspectionServiceGrpc.getListQueueSummariesMethod(),
+                ListQueueSummariesRequest.newBuilder().setLimit(1).build());
+        queues.ifPresent(page -> findings.addAll(page.getFindingsList()));
+        if (queues.isEmpty() && !tooOld.containsAll(address)) {
+            findings.add(silence(node, "any queue needs attention"));
+        }
         return findings;
+    }
+
+    private static Finding silence(int node, String question) {
+        return Finding.newBuilder()
+                .setSeverity(Severity.SEVERITY_INFO)
+                .setSentence("node " + node + " has not said whether " + question)
+                .build();
     }
 
     /** A page of queues, from the first node that answers; empty if no node does. */
@@ -417,12 +434,15 @@ public final class ClusterProbe implements AutoCloseable {
         }
         addresses.forEach(refusals::remove);
         addresses.forEach(failures::remove);
+        addresses.forEach(tooOld::remove);
         errors.forEach((address, error) -> {
             CliException refusal = CliException.of(DirectChannels.exception(address, error));
             if (refusal.isAboutCaller() || refusal.reason().equals(NOT_READY)) {
                 refusals.put(address, refusal);
             } else if (refusal.reason().equals("UNAVAILABLE")) {
                 failures.put(address, String.valueOf(refusal.getMessage()));
+            } else if (Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED) {
+                tooOld.add(address);
             }
         });
         return answers;
