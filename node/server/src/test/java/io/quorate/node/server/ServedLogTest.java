@@ -243,6 +243,7 @@ class ServedLogTest {
                         "quorate.v1.IssuerService",
                         "quorate.v1.LogService",
                         "quorate.v1.NamespaceService",
+                        "quorate.v1.QueueService",
                         "quorate.v1.SearchService",
                         "quorate.v1.SecurityService",
                         "quorate.v1.TopicService",
