@@ -267,6 +267,7 @@ class UpgradeLiveTest {
             assertEquals(groupsAndUsers, hasGroupsAndUsers ? groupsAndUsers() : List.of());
             if (hasArchive) {
                 levelThree().assertIsWhole();
+                levelThree().awaitArchived(); // The release's archive goes on growing.
                 cluster.nodes().forEach(node -> node.process().kill());
                 assertForkHas(before, groupsAndUsers);
             }
