@@ -49,7 +49,7 @@ public final class Comparison {
         results.forEach((name, trials) -> System.out.println(row(name, trials)));
     }
 
-    static void killNodesOnExit() {
+    public static void killNodesOnExit() {
         Runtime.getRuntime()
                 .addShutdownHook(
                         new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
@@ -64,7 +64,7 @@ public final class Comparison {
         return contenders;
     }
 
-    static Contender contender(Path root, String name, int basePort) {
+    public static Contender contender(Path root, String name, int basePort) {
         Path kafka = root.resolve("benchmarks/kafka/target/dependency");
         List<String> parts = List.of(name.split(",", -1));
         List<String> settings = new ArrayList<>();
@@ -104,7 +104,7 @@ public final class Comparison {
     }
 
     /** Returns the median, with the lowest and the highest value in brackets. */
-    static <T> String cell(List<T> trials, ToDoubleFunction<T> figure, String format) {
+    public static <T> String cell(List<T> trials, ToDoubleFunction<T> figure, String format) {
         double[] sorted = trials.stream().mapToDouble(figure).sorted().toArray();
         double median = (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
         return String.format(

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A replicated log to measure: nodes on this machine, and partitions with a replica on each. */
-interface Contender extends Nodes {
+public interface Contender extends Nodes {
     /** Three, unless {@code tools/compare} asks for one. */
     int NODES = Integer.getInteger("nodes", 3);
 

@@ -32,7 +32,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
 /** Kafka's Java client on one topic. It has the same settings for every log that speaks Kafka's protocol. */
-final class KafkaClient implements Contender.Client {
+public final class KafkaClient implements Contender.Client {
     /** Half of the producer's buffer. Each batch takes its full size from it, however few records it gets. */
     private static final int BATCH_BYTES_OF_ALL_PARTITIONS = 16 << 20;
 
@@ -133,7 +133,7 @@ final class KafkaClient implements Contender.Client {
     }
 
     /** Starts a producer as Kafka's own benchmark has it: the defaults but for these settings, and no keys. It ends with this client. */
-    Contender.Writer startWithoutKeys(Map<String, Object> settings) {
+    public Contender.Writer startWithoutKeys(Map<String, Object> settings) {
         Map<String, Object> all = new TreeMap<>(settings);
         all.putAll(common);
         KafkaProducer<byte[], byte[]> started = producer(all);

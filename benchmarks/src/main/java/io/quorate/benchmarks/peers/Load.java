@@ -17,8 +17,8 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Appends records and times their acknowledgements. A record that fails ends the measurement. */
-final class Load {
-    static final int RECORD_BYTES = 1024;
+public final class Load {
+    public static final int RECORD_BYTES = 1024;
 
     private static final int PATIENCE_SECONDS = 60;
 
@@ -33,7 +33,7 @@ final class Load {
     private volatile @Nullable Exception failure;
 
     /** Repeats one record of 1 KiB. */
-    Load(Contender.Writer writer) {
+    public Load(Contender.Writer writer) {
         this(writer, List.of(new byte[RECORD_BYTES]));
         new Random(1).nextBytes(cycle.get(0));
     }
@@ -45,7 +45,7 @@ final class Load {
     }
 
     /** Appends until {@link #appended} is this number. */
-    void fillTo(long records) throws InterruptedException {
+    public void fillTo(long records) throws InterruptedException {
         Semaphore window = new Semaphore(IN_FLIGHT_TO_FILL);
         while (appended < records) {
             await(window, 1);
@@ -55,7 +55,7 @@ final class Load {
     }
 
     /** Keeps this many records unacknowledged. The time includes the wait for the last acknowledgement. */
-    double recordsPerSecond(int inFlight, Duration length) throws InterruptedException {
+    public double recordsPerSecond(int inFlight, Duration length) throws InterruptedException {
         Semaphore window = new Semaphore(inFlight);
         long start = System.nanoTime();
         long records = 0;
@@ -201,7 +201,7 @@ final class Load {
     }
 
     /** Counts the records of all measurements so far. */
-    long appended() {
+    public long appended() {
         return appended;
     }
 

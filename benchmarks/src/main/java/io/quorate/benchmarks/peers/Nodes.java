@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** The processes of a cluster on this machine. */
-interface Nodes {
+public interface Nodes {
     /** Prepares the node's directory, and returns the command that runs the node. */
     List<String> prepare(int node, Path directory) throws IOException, InterruptedException;
 

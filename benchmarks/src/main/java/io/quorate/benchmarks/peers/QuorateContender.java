@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param settings further ones for all nodes, as {@code key=value}
  */
-record QuorateContender(Path launcher, int basePort, List<String> settings) implements Contender {
+public record QuorateContender(Path launcher, int basePort, List<String> settings) implements Contender {
     QuorateContender(Path launcher, int basePort) {
         this(launcher, basePort, List.of());
     }
@@ -78,7 +78,7 @@ record QuorateContender(Path launcher, int basePort, List<String> settings) impl
                 new AtomicLong());
     }
 
-    ClientConfig clientConfig() {
+    public ClientConfig clientConfig() {
         return new ClientConfig(bootstrap(), Duration.ofMinutes(1), Duration.ofMillis(20), Duration.ofMillis(100));
     }
 

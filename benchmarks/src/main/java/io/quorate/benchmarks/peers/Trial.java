@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** One life of a contender's cluster: it starts on empty directories, takes load, and loses its leader. */
-final class Trial implements AutoCloseable {
+public final class Trial implements AutoCloseable {
     private static final int IN_FLIGHT = 1_000;
 
     /** Four JVMs compile at the same time, and are far below their speed until they are done. */
@@ -50,12 +50,12 @@ final class Trial implements AutoCloseable {
     private final List<ProcessBuilder> commands = new ArrayList<>();
     private final List<Process> nodes = new ArrayList<>();
 
-    Trial(Path parent) throws IOException {
+    public Trial(Path parent) throws IOException {
         directory = Files.createTempDirectory(parent, "comparison").toAbsolutePath();
     }
 
     /** Starts the nodes, and returns the {@code nanoTime} at which the first one was started. */
-    long start(Nodes contender) throws IOException, InterruptedException {
+    public long start(Nodes contender) throws IOException, InterruptedException {
         for (int node = 1; node <= Contender.NODES; node++) {
             Path home = Files.createDirectory(homeOf(node));
             commands.add(new ProcessBuilder(contender.prepare(node, home))
@@ -143,7 +143,7 @@ final class Trial implements AutoCloseable {
         }
     }
 
-    void kill(int node) {
+    public void kill(int node) {
         nodes.get(node - 1).destroyForcibly();
     }
 
@@ -152,7 +152,7 @@ final class Trial implements AutoCloseable {
         nodes.get(node - 1).destroy();
     }
 
-    void restart(int node) throws InterruptedException {
+    public void restart(int node) throws InterruptedException {
         if (!nodes.get(node - 1).waitFor(1, TimeUnit.MINUTES)) {
             throw new IllegalStateException("node " + node + " has not ended within a minute");
         }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.benchmarks.peers;
+package io.quorate.benchmarks.queues;
 
 import static java.util.Objects.requireNonNull;
 
@@ -16,6 +16,8 @@ import io.nats.client.api.ClusterInfo;
 import io.nats.client.api.ConsumerConfiguration;
 import io.nats.client.api.StreamConfiguration;
 import io.nats.client.impl.AckType;
+import io.quorate.benchmarks.peers.Contender;
+import io.quorate.benchmarks.peers.Nodes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

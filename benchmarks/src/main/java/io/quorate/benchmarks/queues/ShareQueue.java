@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.benchmarks.peers;
+package io.quorate.benchmarks.queues;
 
+import io.quorate.benchmarks.peers.Contender;
+import io.quorate.benchmarks.peers.KafkaClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.benchmarks.peers;
+package io.quorate.benchmarks.queues;
 
+import io.quorate.benchmarks.peers.Contender;
 import java.time.Duration;
 
 /** A new queue to measure, on a topic of its own with one partition. */

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.benchmarks.peers;
+package io.quorate.benchmarks.queues;
 
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.quorate.benchmarks.peers.Contender;
+import io.quorate.benchmarks.peers.Load;
+import io.quorate.benchmarks.peers.QuorateContender;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;

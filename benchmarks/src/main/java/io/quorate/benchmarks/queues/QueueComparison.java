@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.benchmarks.peers;
+package io.quorate.benchmarks.queues;
 
+import io.quorate.benchmarks.peers.Comparison;
+import io.quorate.benchmarks.peers.Contender;
+import io.quorate.benchmarks.peers.Load;
+import io.quorate.benchmarks.peers.Nodes;
+import io.quorate.benchmarks.peers.QuorateContender;
+import io.quorate.benchmarks.peers.Trial;
 import io.quorate.client.measure.Source;
 import java.nio.file.Path;
 import java.time.Duration;
