@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Status;
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.queue.UnfinishedWork;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.Tls;
 import io.quorate.client.grpc.DirectChannels;
@@ -24,8 +25,10 @@ import io.quorate.wire.tls.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -194,6 +197,10 @@ class LargeSurveyTest {
             Ran ran = run(nodes.address(1), "cluster status");
 
             assertEquals(isNoted, (ran.out() + ran.err()).contains("whether any queue"), ran::toString);
+            UnfinishedWork work = new UnfinishedWork(
+                    ClientConfig.of(nodes.address(1)), List.of(nodes.address(1)), Duration.ofMinutes(1));
+            List<String> price = work.addTo(Optional.of("this deletes jobs"), "jobs");
+            assertEquals(isNoted, price.toString().contains("whether a queue"), price::toString);
         }
     }
 

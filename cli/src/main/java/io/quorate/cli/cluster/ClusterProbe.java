@@ -252,15 +252,10 @@ public final class ClusterProbe implements AutoCloseable {
                 .ifPresentOrElse(
                         page -> findings.addAll(page.getFindingsList()),
                         () -> findings.add(silence(node, "any group is stuck")));
-        Optional<ListQueueSummariesResponse> queues = askAny(
-                address,
-                patience,
-                InspectionServiceGrpc.getListQueueSummariesMethod(),
-                ListQueueSummariesRequest.newBuilder().setLimit(1).build());
-        queues.ifPresent(page -> findings.addAll(page.getFindingsList()));
-        if (queues.isEmpty() && !tooOld.containsAll(address)) {
-            findings.add(silence(node, "any queue needs attention"));
-        }
+        queues(address, ListQueueSummariesRequest.newBuilder().setLimit(1), patience)
+                .ifPresentOrElse(
+                        page -> findings.addAll(page.getFindingsList()),
+                        () -> findings.add(silence(node, "any queue needs attention")));
         return findings;
     }
 
@@ -271,11 +266,13 @@ public final class ClusterProbe implements AutoCloseable {
                 .build();
     }
 
-    /** A page of queues, from the first node that answers; empty if no node does. */
-    public ListQueueSummariesResponse queues(
+    /** A page of queues, from the first node that answers. A cluster with a node that does not know the call has none. */
+    public Optional<ListQueueSummariesResponse> queues(
             Collection<String> addresses, ListQueueSummariesRequest.Builder request, Duration patience) {
         return askAny(addresses, patience, InspectionServiceGrpc.getListQueueSummariesMethod(), request.build())
-                .orElse(ListQueueSummariesResponse.getDefaultInstance());
+                .or(() -> addresses.stream().anyMatch(tooOld::contains)
+                        ? Optional.of(ListQueueSummariesResponse.getDefaultInstance())
+                        : Optional.empty());
     }
 
     /** The lag of a consumer group, from the first node that answers; without partitions if no node does. */

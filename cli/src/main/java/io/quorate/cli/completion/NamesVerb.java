@@ -92,9 +92,10 @@ public final class NamesVerb extends ClientVerb {
         }
         if (kind == Kind.QUEUE) {
             ListQueueSummariesResponse page = probe.queues(
-                    bootstrap().addresses(),
-                    ListQueueSummariesRequest.newBuilder().setPrefix(typed),
-                    PATIENCE);
+                            bootstrap().addresses(),
+                            ListQueueSummariesRequest.newBuilder().setPrefix(typed),
+                            PATIENCE)
+                    .orElse(ListQueueSummariesResponse.getDefaultInstance());
             return harmless(
                     page.getQueuesList().stream().map(QueueSummary::getName).toList());
         }

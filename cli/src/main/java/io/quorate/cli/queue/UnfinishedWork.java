@@ -6,6 +6,7 @@ import io.quorate.cli.cluster.ClusterProbe;
 import io.quorate.cli.output.Json;
 import io.quorate.client.ClientConfig;
 import io.quorate.v1.ListQueueSummariesRequest;
+import io.quorate.v1.ListQueueSummariesResponse;
 import io.quorate.v1.QueueSummary;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,8 +24,11 @@ public record UnfinishedWork(ClientConfig config, List<String> addresses, Durati
         try (ClusterProbe probe = new ClusterProbe(config)) {
             ListQueueSummariesRequest.Builder request =
                     ListQueueSummariesRequest.newBuilder().setTopic(topic);
-            for (QueueSummary queue :
-                    probe.queues(addresses, request, timeout.dividedBy(2)).getQueuesList()) {
+            Optional<ListQueueSummariesResponse> page = probe.queues(addresses, request, timeout.dividedBy(2));
+            if (page.isEmpty()) {
+                return List.of(price.get(), "no node has said whether a queue has unfinished records in " + topic);
+            }
+            for (QueueSummary queue : page.get().getQueuesList()) {
                 long unfinished = QueueOutput.unfinished(queue.getCounts());
                 if (unfinished > 0 || queue.getUnknownPartitions() > 0) {
                     sentences.add("queue " + Json.write(queue.getName())

@@ -53,13 +53,20 @@ export function overview() {
 /** @param {import('../ui/health.js').Finding[]} all */
 const findingsPanel = all => (all.length > 0 ? panel('Findings', findings(all), {note: 'The worst first'}) : nothing);
 
-const unwellQueues = () => query('GET /v1/summaries/queues', {limit: 1}).data?.findings ?? [];
+/** @param {string} cause @param {string} question @param {Error} error @returns {import('../ui/health.js').Finding[]} */
+const unanswered = (cause, question, error) =>
+  [{cause, severity: 'SEVERITY_INFO', sentence: `it is not known whether ${question}`, evidence: [error.message], remedy: '', nodeId: 0, partitions: []}];
+
+function unwellQueues() {
+  const {data, error} = query('GET /v1/summaries/queues', {limit: 1});
+  return error ? unanswered('queues-unwatched', 'any queue needs attention', error) : data?.findings ?? [];
+}
 
 /** The findings about the groups that the user may describe. @returns {import('../ui/health.js').Finding[]} */
 function stuckGroups() {
   const {data, error} = query('GET /v1/summaries/groups', {stuck: true, sort: 'LIST_ORDER_LAG', limit: 5});
   if (error) {
-    return [{cause: 'groups-unwatched', severity: 'SEVERITY_INFO', sentence: 'it is not known whether any group is stuck', evidence: [error.message], remedy: '', nodeId: 0, partitions: []}];
+    return unanswered('groups-unwatched', 'any group is stuck', error);
   }
   const groups = data?.groups.flatMap(({group}) => (group ? [group.name] : []));
   return data?.findings.map(finding => (finding.cause === 'groups-stuck' ? {...finding, groups} : finding)) ?? [];
