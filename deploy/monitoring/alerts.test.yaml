@@ -246,20 +246,22 @@ tests:
         eval_time: 17m
         exp_samples: [{ labels: '{job="quorate", topic="held"}', value: 1 }]
 
-  # Three queues fall behind in three ways, and recover. A fourth is only busy.
+  # Four queues fall behind in four ways, and recover. A fifth is only busy.
   - interval: 1m
     input_series:
       - { series: 'quorate_queue_longest_wait_seconds{job="quorate", instance="a", queue="late"}', values: 0+60x30 0x60 }
       - { series: 'quorate_queue_retention_used_ratio{job="quorate", instance="a", queue="old"}', values: 0.5x15 0.9x15 0x60 }
       - { series: 'quorate_queue_last_loss_timestamp_seconds{job="quorate", instance="a", queue="lossy"}', values: 0x15 960x75 }
       - { series: 'quorate_queue_longest_wait_seconds{job="quorate", instance="a", queue="busy"}', values: 300x90 }
+      - { series: 'quorate_queue_unsent_dead_letters{job="quorate", instance="a", queue="refused"}', values: 0x11 2x19 0x60 }
+      - { series: 'quorate_queue_unsent_dead_letters{job="quorate", instance="a", queue="busy"}', values: 0x17 1x2 0x70 }
     alert_rule_test:
       - { alertname: QuorateQueueFallsBehind, eval_time: 15m, exp_alerts: [] }
       - { alertname: QuorateQueueFallsBehind, eval_time: 80m, exp_alerts: [] }
     promql_expr_test:
       - expr: count by (job, queue) (ALERTS{alertname="QuorateQueueFallsBehind", queue="late"}) * on (job) group_left count by (job) (ALERTS{alertname="QuorateQueueFallsBehind", alertstate="firing"})
         eval_time: 20m
-        exp_samples: [{ labels: '{job="quorate", queue="late"}', value: 3 }]
+        exp_samples: [{ labels: '{job="quorate", queue="late"}', value: 4 }]
 
   # Records without a key count only while they grow from one day to the next.
   - interval: 1m

@@ -204,10 +204,11 @@ groups:
           max by (job, queue) (quorate_queue_longest_wait_seconds) > 900
           or max by (job, queue) (quorate_queue_retention_used_ratio) >= 0.8
           or max by (job, queue) (quorate_queue_last_loss_timestamp_seconds > 0) > time() - 3600
+          or max by (job, queue) (min_over_time(quorate_queue_unsent_dead_letters[5m]) and quorate_queue_unsent_dead_letters) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: Records of the queue {{ $labels.queue }} of {{ $labels.job }} wait for over 15 minutes, near their retention, or were deleted unfinished.
+          summary: Records of the queue {{ $labels.queue }} of {{ $labels.job }} wait for over 15 minutes, near their retention, were deleted unfinished, or cannot become dead letters.
           runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-queue-stands-still
           console: /console/#/queues
       - alert: QuorateGroupsNearLimit
