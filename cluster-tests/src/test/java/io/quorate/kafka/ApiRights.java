@@ -338,7 +338,7 @@ public final class ApiRights {
         Shares member = new Shares(prefix + "jobs", "member");
         add("read group jobs, read topic orders", member.join(topic));
         add("read group jobs, read topic orders", member.fetch(0, id, 0));
-        add("read group jobs", member.acknowledge(0, id, 0));
+        add("read group jobs", "and `read` on each topic that it names", member.acknowledge(0, id, 0));
         add("describe group jobs", member.describe());
         add("describe group jobs, describe topic orders", member.offsets(topic));
         add("delete group jobs, read topic orders", member.reset(topic, 0, 0));

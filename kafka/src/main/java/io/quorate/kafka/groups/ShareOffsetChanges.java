@@ -43,9 +43,15 @@ record ShareOffsetChanges(NamedTopics names) {
     private static final Refusal NOT_READ =
             Refusal.of(Reason.UNKNOWN_TOPIC, "the share group has no offsets in this topic");
 
+    private static final Refusal NOT_CURRENT =
+            Refusal.of(Reason.NO_LEADER, "this node has not heard from the metadata leader in time; try again");
+    private static final long CATCH_UP_MILLIS = 10_000;
+
     void alter(Request<AlterShareGroupOffsetsRequestData> request) {
         String group = request.body().groupId();
         AlterShareGroupOffsetsResponseData response = new AlterShareGroupOffsetsResponseData();
+        Consumer<Refusal> refuse = refusal -> request.answer(
+                response.setErrorCode(ShareGroupApis.errorOf(refusal).code()).setErrorMessage(refusal.message()));
         List<AlterShareGroupOffsetsResponseTopic> rows = new ArrayList<>();
         BiConsumer<AlterShareGroupOffsetsRequestTopic, Runnable> step =
                 (topic, next) -> request.<Boolean>enterWithinQuota(
@@ -54,21 +60,16 @@ record ShareOffsetChanges(NamedTopics names) {
                                         0,
                                         () -> List.of("topic " + topic.topicName() + ", "
                                                 + topic.partitions().size() + " partitions")),
-                        (grant, answer) -> ShareGroupApis.whenEmpty(grant, group, answer, admin -> grant.node()
-                                .whenCurrent(() -> reset(admin, group, topic, answer))),
-                        result -> ofGroup(result)
-                                .ifPresentOrElse(
-                                        refusal -> request.answer(response.setErrorCode(ShareGroupApis.errorOf(refusal)
-                                                        .code())
-                                                .setErrorMessage(refusal.message())),
-                                        () -> {
-                                            rows.add(rowOf(topic, result));
-                                            next.run();
-                                        }));
+                        (grant, answer) -> ShareGroupApis.whenEmpty(
+                                grant, group, answer, admin -> reset(admin, group, topic, answer)),
+                        result -> ofGroup(result).ifPresentOrElse(refuse, () -> {
+                            rows.add(rowOf(topic, result));
+                            next.run();
+                        }));
         // Each reset is a change of the registry, so only the last mention of a topic counts.
         Map<String, AlterShareGroupOffsetsRequestTopic> topics = new LinkedHashMap<>();
         request.body().topics().forEach(topic -> topics.put(topic.topicName(), topic));
-        Steps.inTurn(request, topics.values(), step, () -> {
+        inTurn(request, topics.values(), step, refuse, () -> {
             KeyedRows.fillByName(
                     response.responses(),
                     rows,
@@ -134,38 +135,48 @@ record ShareOffsetChanges(NamedTopics names) {
                 .map(topic -> new DeleteShareGroupOffsetsResponseTopic().setTopicName(topic))
                 .toList();
         DeleteShareGroupOffsetsResponseData response = new DeleteShareGroupOffsetsResponseData();
+        Consumer<Refusal> refuse = refusal -> request.answer(
+                response.setErrorCode(ShareGroupApis.errorOf(refusal).code()).setErrorMessage(refusal.message()));
         BiConsumer<DeleteShareGroupOffsetsResponseTopic, Runnable> step =
                 (row, next) -> request.<QueueDefinition>enterWithinQuota(
                         GroupActions.deleteOffsets(group, Stream.of(row.topicName()))
                                 .withRequest(0, () -> List.of("topic " + row.topicName())),
                         (grant, answer) -> ShareGroupApis.whenEmpty(
                                 grant, group, answer, admin -> remove(admin, group, row.topicName(), answer)),
-                        result -> ofGroup(result)
-                                .ifPresentOrElse(
-                                        refusal -> request.answer(response.setErrorCode(ShareGroupApis.errorOf(refusal)
-                                                        .code())
-                                                .setErrorMessage(refusal.message())),
-                                        () -> {
-                                            result.ifOkOrElse(
-                                                    queue -> row.setTopicId(names.idOf(row.topicName())),
-                                                    refusal -> row.setErrorCode(ShareGroupApis.errorOf(refusal)
-                                                                    .code())
-                                                            .setErrorMessage(refusal.message()));
-                                            next.run();
-                                        }));
-        Steps.inTurn(request, rows, step, () -> request.answer(response.setResponses(rows)));
+                        result -> ofGroup(result).ifPresentOrElse(refuse, () -> {
+                            result.ifOkOrElse(
+                                    queue -> row.setTopicId(names.idOf(row.topicName())),
+                                    refusal -> row.setErrorCode(ShareGroupApis.errorOf(refusal)
+                                                    .code())
+                                            .setErrorMessage(refusal.message()));
+                            next.run();
+                        }));
+        inTurn(request, rows, step, refuse, () -> request.answer(response.setResponses(rows)));
     }
 
     private static void remove(
             QueueAdminApi admin, String group, String topic, Consumer<Result<QueueDefinition>> answer) {
-        admin.find(group, found -> found.flatMap(
-                        queue -> queue.topics().containsKey(topic) ? found : new Result.Refused<>(NOT_READ))
-                .orRefuse(
-                        answer,
-                        queue -> admin.alter(
-                                group,
-                                new QueueAdminApi.Edit(Map.of(), List.of(), List.of(topic), false, false),
-                                answer)));
+        if (admin.known(group)
+                .filter(queue -> !queue.topics().containsKey(topic))
+                .isPresent()) {
+            answer.accept(new Result.Refused<>(NOT_READ));
+        } else {
+            admin.alter(group, new QueueAdminApi.Edit(Map.of(), List.of(), List.of(topic), false, false), answer);
+        }
+    }
+
+    /** Catches up with the registry once, so that a topic without a change costs no round trip. */
+    private <T> void inTurn(
+            Request<?> request,
+            Iterable<T> topics,
+            BiConsumer<T, Runnable> step,
+            Consumer<Refusal> refuse,
+            Runnable then) {
+        Consumer<Boolean> goOn = current -> request.connection()
+                .guard(current ? () -> Steps.inTurn(request, topics, step, then) : () -> refuse.accept(NOT_CURRENT));
+        names.door()
+                .topology()
+                .ifPresentOrElse(known -> known.whenCurrent(CATCH_UP_MILLIS, goOn), () -> goOn.accept(false));
     }
 
     /** Returns the refusal unless it concerns only one topic. */
