@@ -234,6 +234,13 @@ final class CommandTree {
         if (e instanceof UnmatchedArgumentException unmatched) {
             List<String> suggestions = unmatched.getSuggestions();
             suggestion = suggestions.isEmpty() ? "" : "did you mean " + String.join(" or ", suggestions) + "? ";
+            // Without the "--" that a verb's synopsis has, the unknown option is probably one of the user's program.
+            for (String synopsis :
+                    e.getCommandLine().getCommandSpec().usageMessage().customSynopsis()) {
+                if (synopsis.contains(" -- ") && !arguments.contains("--")) {
+                    suggestion = "write " + synopsis + "; ";
+                }
+            }
         }
         return print("USAGE", e.getMessage(), suggestion + command + " --help shows how", ExitCode.USAGE);
     }

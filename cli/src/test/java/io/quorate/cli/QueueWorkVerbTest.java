@@ -3,6 +3,7 @@ package io.quorate.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
@@ -133,6 +134,81 @@ class QueueWorkVerbTest {
         assertEquals(ExitCode.FAILED, ran.exitCode(), ran::toString);
         succeed("queue work typo -n 1 -- sh -c", "echo $QUORATE_JOB_DELIVERIES >seen");
         assertEquals(List.of("1"), seen());
+    }
+
+    @Test
+    @DisplayName("gets its dead letter stored when --dead-letters names a deleted topic again")
+    void deletedDeadLetterTopic() {
+        queue("bounce", "--dead-letters bounce.dead");
+        append("bounce", "a\n");
+        succeed("topic delete bounce.dead");
+        succeed("queue work bounce -n 1 -- sh -c", "exit 65");
+
+        assertContains(
+                "created topic bounce.dead",
+                succeed("queue alter bounce --dead-letters bounce.dead").err());
+
+        assertEquals("a\n", succeed("read bounce.dead --follow -n 1").out());
+    }
+
+    @Test
+    @DisplayName("says why a topic that was deleted and created again gives no jobs")
+    void recreatedTopic() {
+        queue("anew", "");
+        succeed("topic delete anew");
+        succeed("topic create anew");
+
+        for (String verb : List.of("queue work anew --until-idle 1ms -- true", "queue describe anew")) {
+            assertContains("has no topics", succeed(verb).err());
+        }
+        assertContains(
+                "queue alter anew --add-topic TOPIC",
+                succeed("explain --queue anew").out());
+    }
+
+    @Test
+    @DisplayName("gets no jobs from another topic that a reset has named")
+    void resetOfAnotherTopic() {
+        queue("own", "");
+        succeed("topic create foreign");
+        append("foreign", "a\n");
+
+        assertEquals(
+                ExitCode.NOT_FOUND, run("queue reset own foreign --to start").exitCode());
+
+        assertEquals(
+                "jobs: 0 accepted\n",
+                succeed("queue work own --until-idle 1ms -- true").err());
+    }
+
+    @Test
+    @DisplayName("cannot free records for a mistyped name in retention.queues, and topic alter says so")
+    void mistypedRetention() {
+        queue("kept", "");
+
+        Ran ran = succeed("topic alter kept --set retention.queues=kept,kpet");
+
+        assertContains("no queue \"kpet\" reads kept", ran.err());
+        assertFalse(ran.err().contains("no queue \"kept\""), ran.err());
+    }
+
+    @Test
+    @DisplayName("counts its jobs even if it ends with an error")
+    void summaryAfterError() {
+        queue("failing", "");
+        succeed("topic create another");
+
+        Ran ran = run("queue work failing --topic another -- true");
+
+        assertEquals(ExitCode.NOT_FOUND, ran.exitCode(), ran::toString);
+        assertContains("jobs: 0 accepted", ran.err());
+    }
+
+    @Test
+    @DisplayName("has hints for a mistyped queue and a forgotten --")
+    void hints() {
+        assertContains("queue list", run("queue work unknown -- true").err());
+        assertContains("QUEUE -- PROGRAM", run("queue work any sh -c true").err());
     }
 
     @ParameterizedTest

@@ -171,6 +171,7 @@ public final class CliException extends RuntimeException {
             case "UNKNOWN_PARTITION" -> "quorate topic describe NAME shows the partitions";
             case "TOPIC_EXISTS" -> "quorate topic describe NAME shows it, quorate topic alter NAME changes it";
             case "UNKNOWN_GROUP" -> "quorate group list shows the groups";
+            case "UNKNOWN_QUEUE" -> "quorate queue list shows the queues and their topics";
             case "GROUP_NOT_EMPTY" -> "stop the members first; quorate group describe NAME shows them";
             case "GROUP_CONFLICT", "MEMBER_FENCED", "NOT_OWNER", "UNKNOWN_MEMBER" ->
                 "quorate group describe NAME shows the members and their partitions";

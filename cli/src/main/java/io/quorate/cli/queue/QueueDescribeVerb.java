@@ -60,6 +60,9 @@ final class QueueDescribeVerb extends AbstractQueueVerb {
             terminal()
                     .error("warning: " + queue.getCause() + "; quorate explain --queue=" + ShellWords.argument(name)
                             + " says more");
+        } else if (queue.getTopicsCount() + queue.getHiddenTopics() == 0) {
+            terminal().flush();
+            terminal().error(QueueOutput.noTopicsWarning(name));
         }
     }
 }

@@ -103,8 +103,9 @@ final class QueueOptions {
 
     /** Creates the dead-letter topic only when the cluster misses it, so that most mistakes leave no topic behind. */
     QueueInfo withDeadLetterTopic(QuorateClient client, Terminal terminal, Supplier<QueueInfo> change) {
+        QueueInfo queue;
         try {
-            return change.get();
+            queue = change.get();
         } catch (QuorateException e) {
             if (deadLetters == null
                     || e.kind() != QuorateException.Kind.INVALID_ARGUMENT
@@ -113,15 +114,32 @@ final class QueueOptions {
                             .anyMatch(topic -> topic.name().equals(deadLetters))) {
                 throw e;
             }
-            client.admin()
-                    .createTopic(
-                            deadLetters,
-                            1,
-                            0,
-                            TopicOptions.NONE.withSettings(Map.of(TopicSetting.TAKES_DEAD_LETTERS.name(), "true")));
-            terminal.error("created topic " + deadLetters + " for the dead letters");
+            createForLetters(client, terminal, deadLetters);
             return change.get();
         }
+        // The cluster does not check a topic that the queue has named before.
+        if (deadLetters != null && !deadLetters.isEmpty() && isMissing(client, deadLetters)) {
+            createForLetters(client, terminal, deadLetters);
+        }
+        return queue;
+    }
+
+    private static boolean isMissing(QuorateClient client, String topic) {
+        try {
+            client.admin().describeTopic(topic);
+            return false;
+        } catch (QuorateException e) {
+            if (e.reason().equals("UNKNOWN_TOPIC")) {
+                return true;
+            }
+            throw e;
+        }
+    }
+
+    private static void createForLetters(QuorateClient client, Terminal terminal, String topic) {
+        Map<String, String> consent = Map.of(TopicSetting.TAKES_DEAD_LETTERS.name(), "true");
+        client.admin().createTopic(topic, 1, 0, TopicOptions.NONE.withSettings(consent));
+        terminal.error("created topic " + topic + " for the dead letters");
     }
 
     /** Warns of the ways in which the queue can drop a record that no worker has finished. */

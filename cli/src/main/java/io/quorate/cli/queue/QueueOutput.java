@@ -5,6 +5,7 @@ import io.quorate.cli.base.Durations;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
 import io.quorate.client.queue.Queues.QueueInfo;
+import io.quorate.node.text.ShellWords;
 import io.quorate.v1.Health;
 import io.quorate.v1.QueueCounts;
 import io.quorate.v1.QueuePartitionStatus;
@@ -71,6 +72,11 @@ final class QueueOutput {
         return "so far " + sum(queue, counts.getAccepted()) + " accepted, " + sum(queue, counts.getRedelivered())
                 + " delivered again, " + sum(queue, counts.getDiscarded()) + " dead without a letter, "
                 + sum(queue, counts.getLost()) + " deleted unfinished";
+    }
+
+    static String noTopicsWarning(String queue) {
+        return "warning: the queue has no topics that you can see; quorate explain --queue="
+                + ShellWords.argument(queue) + " says more";
     }
 
     private static String sum(QueueSummary queue, long number) {

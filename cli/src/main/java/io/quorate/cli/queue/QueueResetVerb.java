@@ -2,6 +2,7 @@
 package io.quorate.cli.queue;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.data.ResetTargets;
@@ -52,6 +53,7 @@ final class QueueResetVerb extends AbstractQueueVerb {
         ResetTargets wanted = ResetTargets.parse(targets, to, terminal());
         try (QuorateClient client = dryRun ? connect() : connectToDestroy()) {
             List<OffsetReset> resets = wanted.resets(client);
+            requireOwnTopics(client.queues().describe(name).topics(), resets);
             Map<TopicPartition, Long> planned = client.queues().previewReset(name, resets);
             List<String> price = new QueuePrice(status()).ofReset(planned);
             if (dryRun) {
@@ -64,6 +66,18 @@ final class QueueResetVerb extends AbstractQueueVerb {
             }
         }
         return ExitCode.OK;
+    }
+
+    /** The cluster would add another topic to the queue, as Kafka's tools expect. Its records would become jobs. */
+    private void requireOwnTopics(List<String> own, List<OffsetReset> resets) {
+        for (OffsetReset reset : resets) {
+            reset.topic().filter(topic -> !own.contains(topic)).ifPresent(topic -> {
+                throw CliException.notFound(
+                        "UNKNOWN_QUEUE",
+                        "queue " + Json.write(name) + " does not have the topic " + topic,
+                        "quorate queue list shows the topics of each queue");
+            });
+        }
     }
 
     private void print(Map<TopicPartition, Long> starts) {

@@ -96,11 +96,18 @@ final class QueueWorkVerb extends ClientVerb {
         JobProgram program = new JobProgram(context, command);
         try (QuorateClient client = connectToDestroy();
                 Worker worker = client.worker(queue, config)) {
+            if (client.queues().describe(queue).topics().isEmpty()) {
+                terminal().error(QueueOutput.noTopicsWarning(queue));
+            }
             StopSignal stop = new StopSignal(() -> onSignal(worker), jobTimeout.plus(timeout()), () -> terminal()
                     .error("the last jobs are not settled, and may come again"));
             try (stop) {
-                worker.run(job -> handle(job, program, worker));
-                terminal().error(tally.summary());
+                try {
+                    worker.run(job -> handle(job, program, worker));
+                } finally {
+                    // After a signal, the process ends as soon as stop is closed.
+                    terminal().error(tally.summary());
+                }
             }
         }
         if (notStarted != null) {

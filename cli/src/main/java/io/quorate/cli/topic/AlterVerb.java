@@ -7,10 +7,14 @@ import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.cluster.ClusterProbe;
+import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TypedCommand;
 import io.quorate.cli.queue.UnfinishedWork;
 import io.quorate.client.Admin.TopicInfo;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.text.ByteSize;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,8 +93,30 @@ final class AlterVerb extends ClientVerb {
                                             + TypedCommand.name(topic.name()) + " shows how far they are")
                                     .orElse(""),
                     topic);
+            if (settings.options().settings().containsKey(TopicSetting.RETENTION_QUEUES.name())) {
+                new TopicSettings(topic.settings(), Map.of())
+                        .retentionQueues()
+                        .forEach(queue -> warnUnlessReadBy(client, queue));
+            }
         }
         return ExitCode.OK;
+    }
+
+    /** One mistyped name keeps all records. It is no error, because the queue may be created later. */
+    private void warnUnlessReadBy(QuorateClient client, String queue) {
+        try {
+            if (client.queues().describe(queue).topics().contains(name)) {
+                return;
+            }
+        } catch (QuorateException e) {
+            if (!e.reason().equals("UNKNOWN_QUEUE")) {
+                terminal().error("warning: retention.queues was not checked: " + e.getMessage());
+                return;
+            }
+        }
+        terminal()
+                .error("warning: no queue " + Json.write(queue) + " reads " + name
+                        + ", and retention.queues deletes nothing until it does");
     }
 
     private List<String> sentences(TopicPrice price) {

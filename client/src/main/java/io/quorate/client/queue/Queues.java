@@ -48,7 +48,8 @@ public interface Queues {
 
     /**
      * Starts partitions anew, and returns their first offsets. The running jobs of these partitions lose their locks.
-     * If an answer is lost, the reset is repeated, and the jobs that were done in between come again.
+     * If an answer is lost, the reset is repeated, and the jobs that were done in between come again. A topic
+     * that the queue does not have joins it.
      */
     SortedMap<TopicPartition, Long> reset(String queue, List<OffsetReset> resets);
 

@@ -90,6 +90,7 @@ class HttpTopicTest {
                 "jobs",
                 http.post("/v1/queues", "{'queue':'mail','topics':['jobs']}").at("queue.topics.0"));
 
+        assertEquals(200, http.post(queue + "/settle", "{'accept':[]}").status(), "as after a receive without records");
         Answer first = http.post(queue + "/receive", "");
         String receipt = "['" + first.at("records.0.receipt") + "']";
         assertEquals(

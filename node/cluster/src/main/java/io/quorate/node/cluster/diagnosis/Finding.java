@@ -124,6 +124,7 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         QUEUES_NEED_ATTENTION,
         /** A leader has not reported on a queue, or has not found the age of its records. */
         QUEUE_NOT_MEASURED,
+        QUEUE_WITHOUT_TOPICS,
         /** Records of a queue wait, and no worker asks for them. */
         NO_WORKERS,
         /** Workers are there, and records wait long all the same. */

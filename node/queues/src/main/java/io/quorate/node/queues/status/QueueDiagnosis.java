@@ -127,6 +127,7 @@ final class QueueDiagnosis {
 
     /** Among findings of one severity, the first names the queue's state in a list. So a lack of workers comes last. */
     private Explanation explain() {
+        addLackOfTopics();
         addLosses();
         addUnknown();
         addDeadRecords();
@@ -148,6 +149,18 @@ final class QueueDiagnosis {
                 + (total.getOldestAgeMs() > 0
                         ? "; the oldest unfinished one is " + TimeSpan.age(total.getOldestAgeMs()) + " old"
                         : "");
+    }
+
+    /** No warning, because Kafka's tools configure a queue before its first consumer names a topic. */
+    private void addLackOfTopics() {
+        if (measured.queue().topics().isEmpty() && measured.hiddenTopics() == 0) {
+            add(
+                    Cause.QUEUE_WITHOUT_TOPICS,
+                    Severity.INFO,
+                    "its workers get no records; a deleted topic leaves its queues, and a new one of that name does not join them",
+                    "`quorate queue alter " + ShellWords.name(measured.queue().name(), "--add-topic TOPIC")
+                            + "` adds a topic");
+        }
     }
 
     private void addUnknown() {

@@ -222,11 +222,6 @@ public final class QueueWork implements NodeService {
         public void settle(String queue, Settlements settlements, Consumer<Result<Settled>> answer) {
             Consumer<Result<Settled>> tell = result -> attempts.tell(answer, result);
             ReceiptRouter.parse(settlements).orRefuse(tell, request -> {
-                if (request.receipts() == 0) {
-                    tell.accept(new Result.Refused<>(WorkLimits.invalid(
-                            "settle", "give a receipt in accept, release, reject, renew or hand_back")));
-                    return;
-                }
                 lookUp(
                         new Selection(queue, ""),
                         request,
