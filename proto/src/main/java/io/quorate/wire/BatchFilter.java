@@ -31,35 +31,45 @@ public final class BatchFilter {
      * @throws IllegalArgumentException if a record is malformed
      */
     public static List<Piece> keep(RecordBatch batch, BitSet indexes) {
+        return keep(batch, batch.cursor(), indexes);
+    }
+
+    /**
+     * Like {@link #keep(RecordBatch, BitSet)}, but reads only the records after a cursor.
+     *
+     * @param start a cursor of this batch, before the first of the indexes; it does not move
+     */
+    public static List<Piece> keep(RecordBatch batch, RecordCursor start, BitSet indexes) {
         List<Piece> pieces = new ArrayList<>();
         try {
-            keep(batch, indexes, 0, indexes.length(), pieces);
+            keep(batch, start, indexes, 0, indexes.length(), pieces);
         } catch (InvalidBatchException | IOException e) {
             throw new IllegalArgumentException("cannot rewrite the batch at offset " + batch.baseOffset, e);
         }
         return pieces;
     }
 
-    private static void keep(RecordBatch batch, BitSet indexes, int from, int to, List<Piece> pieces)
+    private static void keep(
+            RecordBatch batch, RecordCursor start, BitSet indexes, int from, int to, List<Piece> pieces)
             throws InvalidBatchException, IOException {
         int first = indexes.nextSetBit(from);
         int last = indexes.previousSetBit(to - 1);
         if (first < 0 || first > last) {
             return;
         }
-        Piece piece = rewrite(batch, indexes, first, last);
+        Piece piece = rewrite(batch, start, indexes, first, last);
         int maxBytes = Math.max(ALWAYS_FITTING_BYTES, batch.header().sizeBytes());
         if (piece != null && (first == last || piece.bytes().limit() <= maxBytes)) {
             pieces.add(piece);
         } else {
             int middle = (first + last + 1) >>> 1;
-            keep(batch, indexes, first, middle, pieces);
-            keep(batch, indexes, middle, last + 1, pieces);
+            keep(batch, start, indexes, first, middle, pieces);
+            keep(batch, start, indexes, middle, last + 1, pieces);
         }
     }
 
     /** Null if the records are more than a compressed batch may have. Real offset deltas can be longer than a producer's. */
-    private static @Nullable Piece rewrite(RecordBatch batch, BitSet indexes, int first, int last)
+    private static @Nullable Piece rewrite(RecordBatch batch, RecordCursor start, BitSet indexes, int first, int last)
             throws InvalidBatchException, IOException {
         BatchHeader old = batch.header();
         BoundedBytes out = new BoundedBytes(0, Integer.MAX_VALUE / 2);
@@ -71,7 +81,7 @@ public final class BatchFilter {
         long baseOffset = 0;
         long maxTimestamp = Version2Header.ABSENT;
         int count = 0;
-        RecordCursor record = batch.cursor();
+        RecordCursor record = start.rest();
         while (record.index() < last && record.next()) {
             if (record.index() >= first && indexes.get(record.index())) {
                 baseOffset = count++ == 0 ? record.offset() : baseOffset;

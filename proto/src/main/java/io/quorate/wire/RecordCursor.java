@@ -76,6 +76,14 @@ public final class RecordCursor {
         return true;
     }
 
+    /** A new cursor whose first {@link #next} gives the record after the current one. This cursor does not change. */
+    public RecordCursor rest() {
+        RecordCursor rest = new RecordCursor(array, position, end, header, baseOffset, holes);
+        rest.index = index;
+        rest.offsetDelta = offsetDelta;
+        return rest;
+    }
+
     /** Place of the current record in its batch, from 0. */
     public int index() {
         return index;

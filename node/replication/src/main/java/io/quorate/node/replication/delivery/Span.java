@@ -33,13 +33,19 @@ final class Span {
 
     private static final int INDEX_BYTES = 2 * Integer.BYTES + 2 * Long.BYTES;
 
+    /** Cutting a record out of its batch reads at most this many others. */
+    private static final int BOOKMARK_RECORDS = 64;
+
+    private static final int BOOKMARK_BYTES = 112;
+
     /** A span has only a part of a batch with more records. The index of millions would be larger than the cache. */
     static final int MAX_RECORDS = 1 << 16;
 
-    /** The arrays have an element for each record of the span. */
+    /** The arrays have an element for each record of the span. The bookmarks stand before every 64th, and never move. */
     @SuppressWarnings("ArrayRecordComponent") // Nobody compares or changes them.
     private record Opened(
             RecordBatch records,
+            List<RecordCursor> bookmarks,
             int firstIndex,
             int[] offsetDeltas,
             int[] sizes,
@@ -88,10 +94,22 @@ final class Span {
             int total = records.header().recordCount();
             int first = total > MAX_RECORDS ? Math.min(countBelow(offset, records), total - MAX_RECORDS) : 0;
             int count = Math.min(total, MAX_RECORDS);
-            Opened opened =
-                    new Opened(records, first, new int[count], new int[count], new long[count], new long[count]);
+            Opened opened = new Opened(
+                    records,
+                    new ArrayList<>(),
+                    first,
+                    new int[count],
+                    new int[count],
+                    new long[count],
+                    new long[count]);
+            if (first == 0) {
+                opened.bookmarks.add(records.cursor());
+            }
             for (RecordCursor record = records.cursor(); record.next(); ) {
                 int at = record.index() - first;
+                if (at >= -1 && at + 1 < count && (at + 1) % BOOKMARK_RECORDS == 0) {
+                    opened.bookmarks.add(record.rest());
+                }
                 if (at < 0) {
                     from = record.offset() + 1;
                 } else if (at < count) {
@@ -160,6 +178,7 @@ final class Span {
                 ? OVERHEAD_BYTES
                 : OVERHEAD_BYTES
                         + (long) INDEX_BYTES * opened.sizes.length
+                        + (long) BOOKMARK_BYTES * opened.bookmarks.size()
                         + (isCompressed(batch()) ? opened.records.uncompressedBytes() : 0);
     }
 
@@ -221,8 +240,9 @@ final class Span {
 
     /** The batches with only the records at these indexes, in version 2. Any thread. */
     List<StoredBatch> keep(BitSet indexes) {
-
-        return BatchFilter.keep(Objects.requireNonNull(opened).records, indexes).stream()
+        Opened source = Objects.requireNonNull(opened);
+        RecordCursor start = source.bookmarks.get((indexes.nextSetBit(0) - source.firstIndex) / BOOKMARK_RECORDS);
+        return BatchFilter.keep(source.records, start, indexes).stream()
                 .map(batch()::part)
                 .toList();
     }

@@ -15,8 +15,11 @@ import io.quorate.node.testing.TimedLoop;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.Compression;
+import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordCursor;
 import io.quorate.wire.RecordHeader;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
@@ -100,5 +103,28 @@ class SpanTest {
                 first.stream().map(span -> span.nextOffset).toList());
         assertEquals(count, last.nextOffset);
         assertEquals(count - 2, last.keep(chosen).get(0).baseOffset());
+    }
+
+    @Test
+    @DisplayName("give a record without reading the batch again from its start")
+    void noRescan() throws InvalidBatchException {
+        RecordBatchBuilder builder = RecordBatchBuilder.version2(0, BatchCompressor.NONE);
+        for (int number = 0; number < 1_000; number++) {
+            builder.append(1, null, Integer.toString(number).getBytes(UTF_8), List.of());
+        }
+        byte[] bytes = builder.build(0, 0, 0);
+        Span span = open(0, 1_000, new StoredBatch(0, 1_000, 1_000, 1, 10, Payload.wrap(bytes)))
+                .get(0);
+        // A scan fails at these bytes.
+        Arrays.fill(bytes, 200, 300, (byte) -1);
+
+        for (int offset = 999; offset >= 100; offset--) {
+            BitSet chosen = new BitSet();
+            chosen.set(offset);
+            RecordCursor record = span.keep(chosen).get(0).open().cursor();
+            record.next();
+            assertEquals(offset, record.offset());
+            assertEquals(Integer.toString(offset), new String(record.value(), UTF_8));
+        }
     }
 }
