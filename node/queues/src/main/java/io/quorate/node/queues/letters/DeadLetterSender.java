@@ -2,9 +2,8 @@
 package io.quorate.node.queues.letters;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Empty;
 import io.quorate.internal.v1.StoreLetters;
-import io.quorate.node.api.AppendListener;
+import io.quorate.internal.v1.StoredLetters;
 import io.quorate.node.api.QueueSettings;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -12,7 +11,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.ask.Questions;
-import io.quorate.node.cluster.coordinator.Attempts;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.service.NodeContext;
@@ -21,13 +19,11 @@ import io.quorate.node.queues.letters.LetterBatch.Form;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.queue.DeadRecords;
 import io.quorate.node.text.ShellWords;
-import io.quorate.raft.log.Payload;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -37,8 +33,8 @@ import java.util.function.Consumer;
  * Event loop only.
  */
 public final class DeadLetterSender implements NodeService {
-    private static final ProtobufKind<StoreLetters, Empty> KIND =
-            new ProtobufKind<>(24, StoreLetters.parser(), Empty.parser());
+    private static final ProtobufKind<StoreLetters, StoredLetters> KIND =
+            new ProtobufKind<>(24, StoreLetters.parser(), StoredLetters.parser());
 
     /** These three limit the memory of the letters under way. */
     private static final int MAX_AT_ONCE = 4;
@@ -46,7 +42,7 @@ public final class DeadLetterSender implements NodeService {
     private static final int MAX_RECORDS = 200;
     private static final int MAX_BYTES = 256 << 10;
 
-    /** A batch that is committed after its question has ended is sent again, so a slow disk gets time. */
+    /** After this time the sender turns to other partitions, and asks again later. */
     private static final long STORE_MILLIS = 5_000;
 
     private record Source(GroupName partition, String queue) {}
@@ -62,7 +58,7 @@ public final class DeadLetterSender implements NodeService {
 
     public DeadLetterSender(NodeContext node) {
         this.node = node;
-        KIND.register(node.questions(), this::store);
+        KIND.register(node.questions(), new LetterStore(node)::store);
         node.factory().reportDeadRecordsTo((partition, queue) -> {
             if (waiting.add(new Source(partition, queue))) {
                 node.loop().execute(this::sendSome);
@@ -152,26 +148,37 @@ public final class DeadLetterSender implements NodeService {
         }
         LetterBatch letters = new LetterBatch(
                 source.partition(), source.queue(), form, node.time().millis());
-        Consumer<Result<Empty>> onStored = later(stored -> {
+        Consumer<Result<StoredLetters>> onStored = later(stored -> {
             if (stored.isRefusedAs(Reason.RECORD_TOO_LARGE) && form == Form.ALONE) {
                 // A new read might begin with another record, which fits.
                 encode(source, Form.BARE, settings, dead, target, done);
             } else {
-                stored.orRefuse(done, committed -> drop(source, dead, done));
+                stored.orRefuse(done, committed -> drop(source, withLetters(dead, committed), done));
             }
         });
         node.loop()
                 .offload(
                         node.readers(),
                         () -> letters.encode(dead, settings.copiesRecords()),
-                        encoded -> encoded.orRefuse(onStored, batch -> ask(target, batch, onStored)),
+                        encoded -> encoded.orRefuse(onStored, batch -> ask(source, dead, target, batch, onStored)),
                         node.loop()::fail);
     }
 
-    private void ask(GroupName target, ByteString batch, Consumer<Result<Empty>> answer) {
+    private void ask(
+            Source source,
+            DeadRecords dead,
+            GroupName target,
+            ByteString batch,
+            Consumer<Result<StoredLetters>> answer) {
         StoreLetters letters = StoreLetters.newBuilder()
                 .setGroupId(target.groupId())
                 .setBatch(batch)
+                .setSource(StoreLetters.Source.newBuilder()
+                        .setGroupId(source.partition().groupId())
+                        .setQueue(source.queue())
+                        .setEpoch(dead.epoch())
+                        .setTerm(termOf(source)))
+                .addAllOffsets(offsetsOf(dead))
                 .build();
         node.locator()
                 .leaderOf(target)
@@ -186,10 +193,30 @@ public final class DeadLetterSender implements NodeService {
                         () -> answer.accept(Questions.noLeader(target)));
     }
 
+    /** After a break, which begins a new term, an offset may belong to another record. */
+    private long termOf(Source source) {
+        return node.reports()
+                .facts(source.partition().groupId())
+                .map(facts -> facts.raft().term())
+                .orElse(0L);
+    }
+
+    private static List<Long> offsetsOf(DeadRecords dead) {
+        return dead.records().stream().map(DeadRecords.Dead::offset).toList();
+    }
+
+    private static DeadRecords withLetters(DeadRecords dead, StoredLetters stored) {
+        Set<Long> offsets = new LinkedHashSet<>(stored.getOffsetsList());
+        return new DeadRecords(
+                dead.epoch(),
+                dead.records().stream()
+                        .filter(each -> offsets.contains(each.offset()))
+                        .toList(),
+                List.of());
+    }
+
     private void drop(Source source, DeadRecords dead, Consumer<Result<Boolean>> done) {
-        List<Long> offsets =
-                dead.records().stream().map(DeadRecords.Dead::offset).toList();
-        node.partitions().dropDead(source.partition(), source.queue(), dead.epoch(), offsets, done);
+        node.partitions().dropDead(source.partition(), source.queue(), dead.epoch(), offsetsOf(dead), done);
     }
 
     private void onSent(Source source, Form form, Result<Boolean> result) {
@@ -212,27 +239,5 @@ public final class DeadLetterSender implements NodeService {
     /** An answer comes from inside a replica, which the next step must not enter. */
     private <T> Consumer<Result<T>> later(Consumer<Result<T>> step) {
         return result -> node.loop().execute(() -> step.accept(result));
-    }
-
-    /** Appends the letters of any node, under the limits of an ordinary append. */
-    private void store(StoreLetters letters, Consumer<Result<Empty>> answer) {
-        node.registry()
-                .nameOf(letters.getGroupId())
-                .map(partition -> node.partitions().openAppend(partition, OptionalLong.empty(), null))
-                .orElseGet(() -> Attempts.later(
-                        "node " + node.self().value() + " does not know the dead-letter topic at the moment"))
-                .orRefuse(
-                        answer,
-                        target -> target.append(Payload.wrap(letters.getBatch().toByteArray()), new AppendListener() {
-                            @Override
-                            public void onCommitted(long baseOffset, long generation, boolean duplicate) {
-                                answer.accept(new Result.Ok<>(Empty.getDefaultInstance()));
-                            }
-
-                            @Override
-                            public void onRefused(Refusal refusal) {
-                                answer.accept(new Result.Refused<>(refusal));
-                            }
-                        }));
     }
 }

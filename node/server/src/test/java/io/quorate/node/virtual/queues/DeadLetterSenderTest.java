@@ -5,6 +5,7 @@ import static io.quorate.node.virtual.VirtualCluster.plain;
 import static io.quorate.node.virtual.queues.Workers.QUEUE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.QueueSetting;
@@ -13,6 +14,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.queues.letters.DeadLetterSender;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.v1.Settlements;
@@ -132,5 +134,28 @@ class DeadLetterSenderTest {
         allowLetters();
 
         assertEquals(List.of("a"), letters().stream().map(Letter::value).toList());
+    }
+
+    @Test
+    @DisplayName(
+            "becomes one letter although the answers of its topic come too late, and further records die meanwhile")
+    void lateAnswers() throws InvalidBatchException {
+        VirtualNode source = cluster.leader(jobs);
+        assertNotEquals(source, cluster.leader(dead));
+        cluster.append(jobs, plain("a", "b"));
+        cluster.network().delay(PeerMessage.Answer.class::isInstance, 7_000);
+
+        for (int record = 0; record < 2; record++) {
+            workers.settle(
+                            source,
+                            Settlements.newBuilder()
+                                    .addReject(workers.next(source).getReceipt()))
+                    .value();
+            cluster.run(10_000);
+        }
+        cluster.network().delay(message -> false, 0);
+        cluster.run(8_000);
+
+        assertEquals(List.of("a", "b"), letters().stream().map(Letter::value).toList());
     }
 }

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.queues.letters;
+
+import io.quorate.internal.v1.StoreLetters;
+import io.quorate.internal.v1.StoredLetters;
+import io.quorate.node.api.AppendListener;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.coordinator.Attempts;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.raft.log.Payload;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Appends the dead letters of any node, under the limits of an ordinary append. A sender repeats a question whose answer is late. So
+ * the store remembers the last batch of each source, and does not append its letters again. Event loop only.
+ */
+final class LetterStore {
+    /** A source that is forgotten may get its last letters twice. Each takes up to 3 KiB. */
+    private static final int MAX_REMEMBERED = 256;
+
+    private record Route(StoreLetters.Source source, long targetGroupId) {}
+
+    private final NodeContext node;
+    private final Set<Route> appending = new LinkedHashSet<>();
+    /** The oldest comes first. */
+    private final Map<Route, List<Long>> lastStored = new LinkedHashMap<>();
+
+    LetterStore(NodeContext node) {
+        this.node = node;
+    }
+
+    void store(StoreLetters letters, Consumer<Result<StoredLetters>> answer) {
+        Route route = new Route(letters.getSource(), letters.getGroupId());
+        List<Long> offsets = letters.getOffsetsList();
+        List<Long> repeated = lastStored.getOrDefault(route, List.of()).stream()
+                .filter(new TreeSet<>(offsets)::contains)
+                .toList();
+        if (!repeated.isEmpty()) {
+            answer.accept(stored(repeated));
+        } else if (appending.contains(route)) {
+            answer.accept(Attempts.later("a majority of the dead-letter topic has not stored the last letters yet"));
+        } else {
+            node.registry()
+                    .nameOf(letters.getGroupId())
+                    .map(partition -> node.partitions().openAppend(partition, OptionalLong.empty(), null))
+                    .orElseGet(() -> Attempts.later(
+                            "node " + node.self().value() + " does not know the dead-letter topic at the moment"))
+                    .orRefuse(answer, target -> {
+                        appending.add(route);
+                        target.append(Payload.wrap(letters.getBatch().toByteArray()), listener(route, offsets, answer));
+                    });
+        }
+    }
+
+    private AppendListener listener(Route route, List<Long> offsets, Consumer<Result<StoredLetters>> answer) {
+        return new AppendListener() {
+            @Override
+            public void onCommitted(long baseOffset, long generation, boolean duplicate) {
+                appending.remove(route);
+                remember(route, offsets);
+                answer.accept(stored(offsets));
+            }
+
+            @Override
+            public void onRefused(Refusal refusal) {
+                appending.remove(route);
+                answer.accept(new Result.Refused<>(refusal));
+            }
+        };
+    }
+
+    private void remember(Route route, List<Long> offsets) {
+        lastStored.remove(route);
+        lastStored.put(route, offsets);
+        if (lastStored.size() > MAX_REMEMBERED) {
+            lastStored.remove(lastStored.keySet().iterator().next());
+        }
+    }
+
+    private static Result<StoredLetters> stored(List<Long> offsets) {
+        return new Result.Ok<>(StoredLetters.newBuilder().addAllOffsets(offsets).build());
+    }
+}
