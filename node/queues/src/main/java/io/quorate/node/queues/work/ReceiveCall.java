@@ -12,7 +12,6 @@ import io.quorate.node.queues.api.QueueApi.Settled;
 import io.quorate.node.replication.partition.PartitionRefusals;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.v1.ReceiveRequest;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -31,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * If the call ends in any other way, it hands its records back.
  */
 final class ReceiveCall {
-    /** A shorter wait may end before the finder hears of a record. Such a call asks each partition before it answers "none". */
+    /** A shorter wait may end before the finder hears of a record. Such a call awaits a {@link Survey} before it answers "none". */
     private static final long TRUSTED_WAIT_MILLIS = 1_000;
 
     /** The time for the steps that are under way when the wait ends. HTTP gives a call 30 s in all. */
@@ -53,9 +52,7 @@ final class ReceiveCall {
     private final Tenant.ReadMeter meter;
     private final Consumer<Result<Received>> answer;
     private final Runnable wake = this::advance;
-
-    /** The partitions that the call must still ask itself. */
-    private List<WorkFinder.Source> unasked = List.of();
+    private final Runnable onSurveyed = this::endSurvey;
 
     /** Null until the queue is found. */
     private @Nullable WorkFinder finder;
@@ -66,12 +63,10 @@ final class ReceiveCall {
     /** Null while settlements are under way. */
     private @Nullable Settled settled;
 
-    /** The refusal of a partition, while none has answered. */
-    private Optional<Refusal> trouble = Optional.empty();
-
     private EventLoop.Timer timer = () -> {};
     private Runnable handBack = () -> {};
-    private boolean hasReachedLeader;
+    private boolean hasJoinedSurvey;
+    private boolean hasSurveyed;
     private boolean hasSettlements;
     private boolean locking;
     private boolean waitIsOver;
@@ -134,15 +129,16 @@ final class ReceiveCall {
         if (finder != null && !ended) {
             timer.cancel();
             timer = node.loop().schedule(GRACE_NANOS, this::giveUp);
-            if (waitMillis < TRUSTED_WAIT_MILLIS) {
-                unasked = finder.all();
-            }
             advance();
         }
     }
 
     private void giveUp() {
-        refuse(memory.isWaiting() || meter.isPaused() ? WorkLimits.noTurn() : WorkLimits.noAnswer());
+        refuse(lacksTurn() ? WorkLimits.noTurn() : WorkLimits.noAnswer());
+    }
+
+    private boolean lacksTurn() {
+        return memory.isWaiting() || meter.isPaused();
     }
 
     private void advance() {
@@ -151,16 +147,26 @@ final class ReceiveCall {
             return;
         }
         partitions.stopWaiting(wake);
+        boolean isShort = waitMillis < TRUSTED_WAIT_MILLIS;
         if (stopping) {
             finishEmpty(Optional.of(PartitionRefusals.shuttingDown()));
-        } else if (!unasked.isEmpty() || (partitions.hasReady() && !waitIsOver)) {
+        } else if (partitions.hasReady() && (!waitIsOver || isShort)) {
             lockWithinLimits(partitions);
-        } else if (waitIsOver) {
-            finishEmpty(waitMillis < TRUSTED_WAIT_MILLIS ? trouble : partitions.outage());
+        } else if (waitIsOver && (hasSurveyed || !isShort)) {
+            finishEmpty(partitions.hasReady() && lacksTurn() ? Optional.of(WorkLimits.noTurn()) : partitions.outage());
         } else {
             meter.onFetched(0);
             partitions.await(wake);
+            if (waitIsOver && !hasJoinedSurvey) {
+                hasJoinedSurvey = true;
+                partitions.survey().join(onSurveyed);
+            }
         }
+    }
+
+    private void endSurvey() {
+        hasSurveyed = true;
+        advance();
     }
 
     private void lockWithinLimits(WorkFinder partitions) {
@@ -175,10 +181,7 @@ final class ReceiveCall {
         if (!memory.reserve(reserved, wake)) {
             return;
         }
-        WorkFinder.Source source = partitions.hasReady() ? partitions.nextReady() : unasked.get(0);
-        if (!unasked.isEmpty() && unasked.get(0).equals(source)) {
-            unasked = unasked.subList(1, unasked.size());
-        }
+        WorkFinder.Source source = partitions.nextReady();
         locking = true;
         EventLoop.Timer slow = node.loop().schedule(RESERVATION_NANOS, () -> hold(reserved));
         leaders.lock(source.name, queue, maxRecords, bytes, result -> {
@@ -198,11 +201,8 @@ final class ReceiveCall {
 
     private void onNothing(WorkFinder partitions, WorkFinder.Source source, Result<WorkAnswer> result) {
         if (result instanceof Result.Refused<WorkAnswer> refused) {
-            trouble = Optional.of(refused.refusal()).filter(refusal -> !hasReachedLeader);
             partitions.onRefused(source, refused.refusal());
         } else {
-            hasReachedLeader = true;
-            trouble = Optional.empty();
             partitions.onEmpty(source);
         }
         locking = false;
@@ -271,6 +271,7 @@ final class ReceiveCall {
         meter.close();
         memory.close();
         if (finder != null) {
+            finder.survey().leave(onSurveyed);
             finder.leave(wake);
         }
         answer.accept(result);

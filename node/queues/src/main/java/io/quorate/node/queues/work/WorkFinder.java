@@ -3,6 +3,7 @@ package io.quorate.node.queues.work;
 
 import io.quorate.internal.v1.WorkAnswer;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.log.NodeId;
@@ -13,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * Knows which partitions of a queue have work, for all calls on this node that ask for the same topics. The calls take the ready
@@ -32,6 +32,7 @@ final class WorkFinder {
 
     private static final long PAUSE_MILLIS = 50;
     private static final int MAX_UNUSED_TICKS = 60;
+    private static final int REFUSAL_TICKS = 5;
 
     /** Other nodes often win a record. Only a longer series of empty locks is slowed, so that it cannot become a busy loop. */
     private static final int FREE_MISSES = 3;
@@ -43,7 +44,7 @@ final class WorkFinder {
         /** The node that has the open question; empty unless the partition is watched. */
         private Optional<NodeId> asked = Optional.empty();
 
-        /** Rises with each question. The answers to earlier ones are ignored. */
+        /** Rises with each question and answer. Earlier questions and pauses are then ignored. */
         private long question;
 
         /** How often in a row it was ready, and then had no record. */
@@ -64,14 +65,12 @@ final class WorkFinder {
     private final Set<Source> ready = new LinkedHashSet<>();
     private final Map<Source, Refusal> paused = new LinkedHashMap<>();
 
-    /** All sources twice in a row, so that each rotation is a part of it. Thousands of calls share it. */
-    private List<Source> ring = List.of();
+    private final Survey<Source> survey = new Survey<>(sources.values(), this::probe);
 
     /** Each wakes one idle call, the oldest first. */
     private final Set<Runnable> idle = new LinkedHashSet<>();
 
     private int calls;
-    private int rotation;
     private int unusedTicks;
 
     /** The mean size of the last records, by which calls reserve memory. */
@@ -100,23 +99,39 @@ final class WorkFinder {
                 watch(added);
             }
         }
-        ring = Stream.concat(sources.values().stream(), sources.values().stream())
-                .toList();
     }
 
-    /** Each list begins one partition later, so that no worker always asks the same one first. */
-    List<Source> all() {
-        int first = Math.floorMod(rotation++, Math.max(1, sources.size()));
-        return ring.subList(first, first + sources.size());
+    /** After a round, each partition that had work is ready, and each that has refused is paused. */
+    Survey<Source> survey() {
+        return survey;
+    }
+
+    private void probe(Source source, Runnable done) {
+        if (paused.containsKey(source)) {
+            loop.execute(done);
+            return;
+        }
+        leaders.awaitWork(source.name, queue, 0, result -> {
+            boolean isEmpty = result instanceof Result.Ok<WorkAnswer> answer
+                    && !answer.value().getHasWork();
+            if (!isEmpty && !ready.contains(source) && !paused.containsKey(source)) {
+                onAnswer(source, result);
+            }
+            done.run();
+        });
     }
 
     long recordBytes() {
         return recordBytes;
     }
 
-    /** Present if all partitions are refusing. */
+    /** Present if a partition is refusing. */
     Optional<Refusal> outage() {
-        return paused.size() == sources.size() ? paused.values().stream().findFirst() : Optional.empty();
+        return paused.entrySet().stream()
+                .findFirst()
+                .map(first -> paused.size() == sources.size()
+                        ? first.getValue()
+                        : WorkLimits.partlyServed(first.getKey().name, first.getValue()));
     }
 
     /** Counts a tick, and returns true if no call has used this finder for long. */
@@ -205,26 +220,28 @@ final class WorkFinder {
         if (source.removed) {
             return;
         }
-        if (calls == 0) {
+        // A refusal outlasts the gap between two calls of a worker.
+        if (calls == 0 && (!paused.containsKey(source) || unusedTicks > REFUSAL_TICKS)) {
             paused.remove(source);
             unwatched.add(source);
             return;
         }
-        if (paused.containsKey(source)) {
-            // A healthy leader without work stays silent. The refusal holds until the next one would have come.
-            loop.schedule(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS), () -> {
-                if (question == source.question && source.asked.isPresent()) {
-                    paused.remove(source);
-                }
-            });
-        }
         source.asked = leaders.leaderOf(source.name);
-        leaders.awaitWork(source.name, queue, WATCH_MILLIS, result -> {
-            if (question == source.question && !source.removed) {
-                source.asked = Optional.empty();
-                result.ifOkOrElse(answer -> onWatched(source, answer), refusal -> pause(source, refusal));
+        // Only an answer ends a pause, because a leader that is out of reach is as silent as one without work.
+        leaders.awaitWork(source.name, queue, paused.containsKey(source) ? 0 : WATCH_MILLIS, result -> {
+            if (question == source.question) {
+                onAnswer(source, result);
             }
         });
+    }
+
+    private void onAnswer(Source source, Result<WorkAnswer> result) {
+        if (!source.removed) {
+            source.question++;
+            source.asked = Optional.empty();
+            unwatched.remove(source);
+            result.ifOkOrElse(answer -> onWatched(source, answer), refusal -> pause(source, refusal));
+        }
     }
 
     private void onWatched(Source source, WorkAnswer answer) {
@@ -244,6 +261,11 @@ final class WorkFinder {
     }
 
     private void watchAfter(long millis, Source source) {
-        loop.schedule(TimeUnit.MILLISECONDS.toNanos(millis), () -> watch(source));
+        long question = source.question;
+        loop.schedule(TimeUnit.MILLISECONDS.toNanos(millis), () -> {
+            if (question == source.question) {
+                watch(source);
+            }
+        });
     }
 }

@@ -3,6 +3,7 @@ package io.quorate.node.queues.work;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.v1.ReceiveRequest;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -54,6 +55,14 @@ public final class WorkLimits {
         return Refusal.of(
                         Reason.LEADERSHIP_LOST,
                         "the leaders of the queue's partitions have not answered in time; send again")
+                .retryAfter(0);
+    }
+
+    /** Always worth a retry, whatever the cause: the trouble of one partition must not end the workers of the others. */
+    static Refusal partlyServed(GroupName partition, Refusal cause) {
+        return Refusal.of(
+                        Reason.NO_LEADER,
+                        "no record was found, but " + partition.label() + " may have some: " + cause.message())
                 .retryAfter(0);
     }
 

@@ -35,6 +35,9 @@ final class WorkQuestions {
     /** A settlement is flushed too. It gets less time, because it can be repeated at the next leader. */
     private static final long SETTLE_WORK_MILLIS = 1_000;
 
+    /** A leader may have to read before it knows whether a record is due. */
+    private static final long READ_MILLIS = 1_000;
+
     private final NodeContext node;
 
     WorkQuestions(NodeContext node) {
@@ -58,7 +61,7 @@ final class WorkQuestions {
     }
 
     void awaitWork(GroupName partition, String queue, long millis, Consumer<Result<WorkAnswer>> answer) {
-        ask(partition, about(queue).setAwaitMs(millis), millis, answer);
+        ask(partition, about(queue).setAwaitMs(millis), Math.max(millis, READ_MILLIS), answer);
     }
 
     /** Frees records that no worker has seen. If that fails, their locks run out. */

@@ -73,6 +73,8 @@ public final class Dispatcher {
 
     private boolean isSurveying;
     private boolean isClosed;
+    /** Whether a worker may have asked in vain for a renewal since the locks were last checked. */
+    private boolean owesRenewals;
 
     Dispatcher(Term term, QueueLog log, QueueTable.Progress applied) {
         this.term = term;
@@ -127,11 +129,29 @@ public final class Dispatcher {
     }
 
     public void awaitWork(long timeoutMillis, Consumer<Result<Boolean>> answer) {
+        if (timeoutMillis == 0) {
+            askedMillis = term.monotonicMillis();
+            enqueue(locks, mayWait -> tryFindWork(mayWait, answer), answer);
+            return;
+        }
         if (watchers.size() == MAX_WATCHERS) {
             watchers.iterator().next().end(new Result.Ok<>(false));
         }
         watchers.add(new Watcher(timeoutMillis, answer));
         step();
+    }
+
+    private boolean tryFindWork(boolean mayWait, Consumer<Result<Boolean>> answer) {
+        if (picker.hasWork()) {
+            later(answer, new Result.Ok<>(true));
+        } else if (mayWait && picker.isSearching()) {
+            return false;
+        } else {
+            later(
+                    answer,
+                    picker.failure().<Result<Boolean>>map(Result.Refused::new).orElse(new Result.Ok<>(false)));
+        }
+        return true;
     }
 
     public void readDead(int maxRecords, int maxBytes, Consumer<Result<DeadRecords>> answer) {
@@ -261,6 +281,10 @@ public final class Dispatcher {
 
     // ---- events
 
+    void onRefusedRequest() {
+        owesRenewals = true;
+    }
+
     void onNewRecords() {
         if (!watchers.isEmpty() || !locks.isEmpty()) {
             step();
@@ -281,6 +305,10 @@ public final class Dispatcher {
         if (refusal.isPresent()) {
             refuseAll(refusal.get());
             return;
+        }
+        if (owesRenewals) {
+            owesRenewals = false;
+            state.renewAll();
         }
         state.passTime();
         state.trim(term.log().startOffset());

@@ -58,6 +58,9 @@ final class LedQueues {
     Result<Dispatcher> find(String name) {
         sync();
         Dispatcher queue = queues.get(name);
+        if (queue != null && term.whyUnwritable().isPresent()) {
+            queue.onRefusedRequest();
+        }
         return term.whyUnwritable()
                 .<Result<Dispatcher>>map(Result.Refused::new)
                 .orElseGet(() -> queue == null ? new Result.Refused<>(term.unknown(name)) : new Result.Ok<>(queue));

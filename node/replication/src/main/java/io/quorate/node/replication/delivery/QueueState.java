@@ -183,6 +183,13 @@ final class QueueState {
         rows.put(row.withMillis(monotonicMillis + row.durationMillis()));
     }
 
+    /** Gives each lock that has begun its full time again. */
+    void renewAll() {
+        rows.locked.toList().stream()
+                .filter(row -> row.millis() != Long.MAX_VALUE)
+                .forEach(row -> renew(row, time.monotonicMillis()));
+    }
+
     /** Returns whether the settlement holds for all its offsets. */
     boolean settle(Settlement settlement) {
         if (settlement.epoch() != copy.epoch() || isBeforeBreak(settlement.lock())) {

@@ -12,14 +12,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.QueueSetting;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.queues.letters.DeadLetterSender;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.ArchivedCluster;
 import io.quorate.node.virtual.CompactedTopic;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.WorkedQueue;
+import io.quorate.raft.message.AppendRequest;
 import io.quorate.v1.QueueRecord;
 import io.quorate.v1.Settlements;
 import java.util.List;
@@ -182,5 +185,57 @@ class QueueOutagesTest {
         assertTrue(why.contains("bucket"), why);
         leader.bucket.trouble = null;
         cluster.poll("the dead letter", () -> lag() == 0);
+    }
+
+    @Test
+    @DisplayName("stores one letter, however long the dead-letter topic cannot commit it")
+    void stalledLetter() {
+        start(VirtualCluster.started(3), TopicSettings.DEFAULT);
+        TopicPartition dead = new TopicPartition("dead", 0);
+        long groupId = VirtualCluster.marks(cluster.leader(dead), dead).groupId();
+        cluster.network().drop((from, message) -> carriesEntries(message, groupId));
+
+        workers.settle(
+                        leader,
+                        Settlements.newBuilder().addReject(workers.next(leader).getReceipt()))
+                .value();
+        cluster.run(20_000);
+        assertEquals(1, lag());
+
+        cluster.network().drop((from, message) -> false);
+        cluster.poll("the dead letter", () -> lag() == 0);
+        assertEquals(
+                1,
+                cluster.read(cluster.leader(dead), dead, VirtualCluster.from(0))
+                        .entries
+                        .size());
+    }
+
+    static boolean carriesEntries(PeerMessage message, long groupId) {
+        return message instanceof PeerMessage.ForGroup raft
+                && raft.groupId() == groupId
+                && raft.message() instanceof AppendRequest append
+                && !append.entries().isEmpty();
+    }
+
+    @Test
+    @DisplayName("gives each lock its full time again after it has refused renewals for an exhausted disk")
+    void refusedRenewals() {
+        cluster = VirtualCluster.started(1);
+        leader = cluster.node(1);
+        cluster.append(cluster.topic("jobs"), plain("renewed", "forgotten"));
+        workers = new Workers(cluster);
+        workers.createQueue(Map.of(QueueSetting.LOCK_MS.name(), "5s"), "jobs");
+        String receipt =
+                workers.receive(leader, request().setMaxRecords(2)).get(0).getReceipt();
+        Settlements.Builder renew = Settlements.newBuilder().addRenew(receipt);
+        exhaust(List.of(leader));
+        assertTrue(workers.settle(leader, renew).isRefused());
+        cluster.run(5_000);
+
+        freeDisks();
+
+        assertEquals(Map.of(), workers.settle(leader, renew).value().failed());
+        assertEquals(List.of("forgotten"), valuesOf(workers.receive(leader, request())));
     }
 }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
@@ -194,6 +195,7 @@ class ReceiveAndSettleTest {
         cluster.append(jobs, plain("a"));
         UnreadBudget memory = Workers.memoryOf(follower);
         Answer<Received> gone = workers.begin(follower, request().setWaitMs(0), memory);
+        cluster.await("the question for the lock", () -> memory.usedBytes() > 0);
 
         workers.cancel.run();
 
@@ -332,5 +334,51 @@ class ReceiveAndSettleTest {
                 workers.await(workers.begin(follower, request().setTopic("other")))
                         .refusal()
                         .reason());
+    }
+
+    @Test
+    @DisplayName("does not call a queue empty while one partition is out of reach, and serves the others")
+    void partialOutage() {
+        cluster.alter("jobs", TopicSettings.Change.NONE, 2).value();
+        cluster.awaitLastingLeaders();
+        cluster.append(new TopicPartition("jobs", 1), plain("hidden"));
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.Question);
+
+        for (int waitMillis : List.of(0, 7_000, 1_000)) {
+            Refusal refusal = workers.await(workers.begin(leader, request().setWaitMs(waitMillis)))
+                    .refusal();
+            assertEquals(Reason.NO_LEADER, refusal.reason());
+            assertTrue(refusal.message().contains("jobs/1"), refusal.message());
+        }
+        cluster.append(jobs, plain("near"));
+        assertEquals(List.of("near"), valuesOf(workers.receive(leader, request().setWaitMs(0))));
+
+        cluster.network().drop((from, message) -> false);
+        assertEquals(List.of("hidden"), valuesOf(workers.receive(leader, request())));
+        assertEquals(List.of(), workers.receive(leader, request().setWaitMs(0)));
+    }
+
+    @Test
+    @DisplayName("asks its partitions together for a worker that cannot wait")
+    void manyEmptyPartitions() {
+        cluster.alter("jobs", TopicSettings.Change.NONE, 15).value();
+        cluster.awaitLastingLeaders();
+        cluster.network().delay(PeerMessage.Answer.class::isInstance, 700);
+
+        assertEquals(List.of(), workers.receive(follower, request().setWaitMs(0)));
+        cluster.append(jobs, plain("a"));
+        assertEquals(List.of("a"), valuesOf(workers.receive(follower, request().setWaitMs(0))));
+    }
+
+    @Test
+    @DisplayName("does not call a queue empty because it lacks the memory for a record")
+    void noMemoryInTime() {
+        UnreadBudget memory = new UnreadBudget(1 << 20, follower.loop());
+        memory.open(Optional.empty()).hold(1 << 20);
+        cluster.append(jobs, plain("a"));
+
+        Answer<Received> call = workers.begin(follower, request().setWaitMs(1_000), memory);
+
+        assertEquals(Reason.OVERLOADED, workers.await(call).refusal().reason());
     }
 }
