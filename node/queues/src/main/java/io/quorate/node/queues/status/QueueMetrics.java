@@ -97,12 +97,12 @@ final class QueueMetrics {
                         at -> at.getLastLossTimeMs() / 1e3),
                 metrics.max(
                         "quorate_queue_oldest_record_seconds",
-                        "Age of the oldest unfinished record; absent while it is unknown.",
+                        "Age of the oldest unfinished record. While it is unknown in a partition, this is a lower bound, or absent.",
                         at -> at.getCounts().hasOldestAgeMs(),
                         at -> at.getCounts().getOldestAgeMs() / 1e3),
                 metrics.max(
                         "quorate_queue_longest_wait_seconds",
-                        "The longest time that a due record has been waiting for a worker; absent while it is unknown.",
+                        "The longest time that a due record has been waiting for a worker. While it is unknown in a partition, this is a lower bound, or absent.",
                         at -> at.getCounts().hasLongestWaitMs(),
                         at -> at.getCounts().getLongestWaitMs() / 1e3),
                 metrics.max(
@@ -122,18 +122,16 @@ final class QueueMetrics {
                         .sum()));
     }
 
+    /** An unknown partition must not hide the others from the alert. It must not look like one without work either. */
     private MetricSnapshot max(
             String name,
             String help,
             Predicate<QueuePartitionStatus> isKnown,
             ToDoubleFunction<QueuePartitionStatus> figure) {
-        return gauge(
-                name,
-                help,
-                all -> all.stream().allMatch(isKnown)
-                        ? OptionalDouble.of(
-                                all.stream().mapToDouble(figure).max().orElse(0))
-                        : OptionalDouble.empty());
+        return gauge(name, help, all -> {
+            double most = all.stream().filter(isKnown).mapToDouble(figure).max().orElse(0);
+            return most > 0 || all.stream().allMatch(isKnown) ? OptionalDouble.of(most) : OptionalDouble.empty();
+        });
     }
 
     private MetricSnapshot gauge(
