@@ -69,6 +69,21 @@ class QueueWorkVerbTest {
                 succeed("queue work plain --until-idle 1ms -- false").err());
     }
 
+    @Test
+    @DisplayName("gets the backlog of a topic that deletes finished records, unless a reset has named that price")
+    void retentionByQueue() {
+        succeed("topic create kept --set retention.queues=kept");
+        append("kept", "a\nb\nc\n");
+
+        assertContains(
+                "starts at its earliest record",
+                succeed("queue create kept kept --from end").err());
+        assertContains(
+                "retention.queues then deletes",
+                succeed("queue reset kept --to end --dry-run").err());
+        succeed("queue work kept -n 3 -- true");
+    }
+
     @ParameterizedTest(name = "letters have their records: {0}")
     @ValueSource(booleans = {true, false})
     @DisplayName("settles by the exit code, and its dead records come back as they were")

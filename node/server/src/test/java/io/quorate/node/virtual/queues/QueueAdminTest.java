@@ -77,6 +77,33 @@ class QueueAdminTest {
     }
 
     @Test
+    @DisplayName("skips no record of a topic whose retention.queues names it, however the topic joins")
+    void startsOfNamedQueues() {
+        cluster.alter("jobs", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_QUEUES, "mail,aged,wider"), 0)
+                .value();
+        cluster.run(5_000);
+        WorkedQueue aged = new WorkedQueue(cluster, "aged", jobs);
+        WorkedQueue wider = new WorkedQueue(cluster, "wider", jobs);
+        WorkedQueue unnamed = new WorkedQueue(cluster, "unnamed", jobs);
+
+        subscribe(queue, "jobs");
+        aged.create(Map.of(QueueSetting.START.name(), "by_duration:PT1S")).value();
+        subscribe(wider, cluster.topic("more").topic());
+        subscribe(wider, "jobs");
+        subscribe(unnamed, "jobs");
+
+        assertEquals(List.of(), unnamed.drain());
+        for (WorkedQueue named : List.of(queue, aged, wider)) {
+            assertEquals(List.of(0L, 1L, 2L), named.drain(), named.name());
+        }
+    }
+
+    private static void subscribe(WorkedQueue queue, String topic) {
+        queue.<QueueDefinition>administer((admin, answer) -> admin.subscribe(queue.name(), List.of(topic), answer))
+                .value();
+    }
+
+    @Test
     @DisplayName("is made once, with Kafka's defaults and all topics, when members subscribe at all nodes together")
     void concurrentSubscriptions() {
         cluster.topic("more");
