@@ -123,7 +123,8 @@ class ReleaseCommandTest {
                         ".* -pl simulator .*-Dtest=MutantTableTest#hunts -Dmutants=all -Dmutants.hunts=1 test",
                         ".* -Dcluster.seed=\\d+.*",
                         ">> 19 >>",
-                        ".* -pl simulator .*-Dtest=SoakTest#soaks -Dsoak.seeds=10000 -Dsoak.first=\\d+ test"),
+                        ".* -pl simulator .*-Dtest=SoakTest#soaks -Dsoak.seeds=10000 -Dsoak.first=\\d+ test",
+                        ".* -pl simulator .*-Dtest=SoakTest#soaks -Dsoak.queues=true -Dsoak.seeds=10000 -Dsoak.first=\\d+ test"),
                 checks);
 
         inClone("rm -r out").succeeded();
@@ -138,8 +139,8 @@ class ReleaseCommandTest {
             [[ $* != *-Ddownload=* ]]                  | failed: download
             [[ $* != *-Dmutants=* ]]                   | failed: mutants
             [[ $* != *-Dcluster.seed=* ]]              | failed: seeds
-            [[ $* != *-Dsoak.seeds=* ]]                | failed: soak
-            rm -rf simulator/target/surefire-reports/* | failed: mutants soak
+            [[ $* != *-Dsoak.seeds=* ]]                | failed: soak queues
+            rm -rf simulator/target/surefire-reports/* | failed: mutants soak queues
             echo >>pom.xml                             | the sources have changed
             git -c user.name=t -c user.email=t@example.com commit -qm more --allow-empty | the sources have changed
             """)

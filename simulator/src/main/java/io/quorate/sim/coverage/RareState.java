@@ -329,7 +329,7 @@ public enum RareState {
     QUEUE_RESTATED_IN_PARTS(60),
     QUEUE_STARTED_FROM_SNAPSHOT(60),
     QUEUE_TRIMMED_ITS_TOPIC(60),
-    QUEUE_MET_BREAK(300);
+    QUEUE_MET_BREAK(1_000);
 
     private final int surelyMetBy;
 

@@ -88,6 +88,10 @@ final class PartitionOracle {
         }
     }
 
+    boolean knows(LogEntry entry) {
+        return links.containsKey(entry.id());
+    }
+
     /** Returns whether no replica has applied the entry before. */
     boolean onApplied(EntryId previous, LogEntry entry) {
         if (links.putIfAbsent(entry.id(), new Link(entry, previous)) != null) {

@@ -79,7 +79,7 @@ final class QueueChecker {
             @Override
             public void onApplied(long groupId, LogEntry entry) {
                 EntryId previous = Objects.requireNonNullElse(applied.put(groupId, entry.id()), EntryId.NONE);
-                if (!isClosed) {
+                if (!isClosed && !group(groupId).knows(entry)) {
                     world.after(0, () -> check(node, groupId, previous, entry));
                 }
             }

@@ -10,6 +10,7 @@ import io.quorate.node.replication.queue.QueueRegistry;
 import io.quorate.raft.Prng;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.machine.Machine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
@@ -22,6 +23,7 @@ public final class QueueClients {
 
     private static final int FINISHED_WITHIN_MILLIS = 30_000;
     private static final int ROOMY_ROWS = 400;
+    private static final int BURST_STEPS = 12;
 
     private final QueueWorld world;
     private final Prng prng;
@@ -30,6 +32,7 @@ public final class QueueClients {
     private final List<SimulatedWorker> workers = new ArrayList<>();
     private final boolean hasLetters;
     private final int letterReplicas;
+    private boolean isResting;
 
     /**
      * Call it before the nodes start.
@@ -45,7 +48,7 @@ public final class QueueClients {
                 hasManyRecords || prng.nextInt(3) == 0 ? ROOMY_ROWS : prng.nextInt(16),
                 new QueueRegistry.Tuning(
                         2 + prng.nextInt(4), (hasManyRecords ? 8 : 1) << prng.nextInt(5), 50L << prng.nextInt(4)));
-        List<String> names = prng.nextInt(4) == 0 ? List.of("queue-0", "queue-1") : List.of("queue-0");
+        List<String> names = prng.nextInt(6) == 0 ? List.of("queue-0", "queue-1") : List.of("queue-0");
         checker = new QueueChecker(world, limits, names);
         world.nodes().forEach(node -> node.configure(limits, () -> checker.newObserver(node)));
         hasLetters = prng.nextInt(2) == 0;
@@ -53,7 +56,7 @@ public final class QueueClients {
             QueueOwner owner = new QueueOwner(
                     name, world, checker, !hasManyRecords && prng.nextInt(5) < 2, hasLetters, prng.split());
             owners.add(owner);
-            for (int left = 2 + prng.nextInt(4 / names.size()); left > 0; left--) {
+            for (int left = 2 + prng.nextInt(3 / names.size()); left > 0; left--) {
                 workers.add(
                         prng.nextInt(5) < 2
                                 ? new ShareWorker(world, owner, prng.split())
@@ -75,7 +78,7 @@ public final class QueueClients {
     /** Lets the clients work for the next {@link #STEP_MILLIS}. */
     public void step() {
         // An operator or a break may have removed the topic.
-        if (hasLetters && prng.nextInt(areDefined() ? 10 : 1) == 0) {
+        if (hasLetters && prng.nextInt(areDefined() ? 30 : 1) == 0) {
             TopicSettings settings = TopicSettings.DEFAULT.with(TopicSetting.TAKES_DEAD_LETTERS, true);
             world.<TopicView>ask(
                     world.anyNode(prng),
@@ -87,6 +90,19 @@ public final class QueueClients {
         workers.stream()
                 .filter(worker -> worker.queue.isDefined())
                 .forEach(worker -> worker.workUntil(world.nowMillis() + STEP_MILLIS));
+    }
+
+    /** As {@link #step}, but only for a quarter of the time, so that a long run costs little more than without queues. */
+    public void stepInBursts() {
+        isResting ^= prng.nextInt(isResting ? 3 * BURST_STEPS : BURST_STEPS) == 0;
+        if (!isResting) {
+            step();
+        }
+    }
+
+    /** Lets the workers do nothing but renew. This leader then has no entry to commit, which would show that it is deposed. */
+    public void renewAt(Machine leader, int millis) {
+        workers.forEach(worker -> worker.renewAt(leader, world.nowMillis() + millis));
     }
 
     /** Asks to start a partition of each queue anew. */

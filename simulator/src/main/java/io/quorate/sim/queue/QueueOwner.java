@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 
 /** Draws the settings of one queue, and keeps it defined. Until the faults end, it also alters, resets and deletes the queue. */
 final class QueueOwner {
-    private static final int DEFINES_ONE_IN = 8;
+    private static final int DEFINES_ONE_IN = 16;
 
     /** An accepted loss can leave 100,000 empty records, which would take minutes in so little room. */
     private static final int LONG_LOSS = 5_000;
@@ -99,7 +99,7 @@ final class QueueOwner {
             switch (prng.nextInt(6)) {
                 case 0 ->
                     this.<Boolean>ask(
-                            QueueActions.delete(name), (admin, done) -> admin.delete(name, done), deleted -> {});
+                            QueueActions.delete(name), (admin, done) -> admin.delete(name, done), deleted -> define());
                 case 1, 2 -> drawLocks();
                 default -> reset();
             }

@@ -89,6 +89,12 @@ final class ReceiptWorker extends SimulatedWorker {
         past.add(job);
     }
 
+    @Override
+    void renewAt(Machine leader, long untilMillis) {
+        super.renewAt(leader, untilMillis);
+        node = leader;
+    }
+
     /** The node does not always notice it. */
     @Override
     void hangUp() {

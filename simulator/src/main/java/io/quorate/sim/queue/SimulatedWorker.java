@@ -32,6 +32,7 @@ abstract class SimulatedWorker {
 
     private long awakeUntilMillis;
     private long renewsUntilMillis;
+    private long staysUntilMillis;
     private boolean isBusy;
 
     SimulatedWorker(QueueWorld world, QueueOwner queue, Prng prng) {
@@ -54,8 +55,18 @@ abstract class SimulatedWorker {
         }
     }
 
+    /** Until that time the worker only renews its records, without a slip. */
+    void renewAt(Machine leader, long untilMillis) {
+        renewsUntilMillis = untilMillis;
+        staysUntilMillis = untilMillis;
+    }
+
+    private boolean onlyRenews() {
+        return !queue.isCalm() && world.nowMillis() < staysUntilMillis;
+    }
+
     private void next() {
-        isBusy = world.nowMillis() <= awakeUntilMillis;
+        isBusy = world.nowMillis() <= awakeUntilMillis && !(onlyRenews() && held.isEmpty());
         if (isBusy) {
             if (slips(40) || (held.stream().anyMatch(SimulatedWorker::isPoison) && slips(3))) {
                 held.clear();
@@ -99,7 +110,7 @@ abstract class SimulatedWorker {
 
     private int drawPauseMillis() {
         if (held.isEmpty()) {
-            return prng.nextInt(60);
+            return prng.nextInt(120);
         }
         int lockMillis = held.get(0).lockMillis();
         if (!isInLongJob() && slips(12)) {
@@ -114,7 +125,7 @@ abstract class SimulatedWorker {
 
     /** True once in so many times, until the faults end. */
     final boolean slips(int oneIn) {
-        return !queue.isCalm() && prng.nextInt(oneIn) == 0;
+        return !queue.isCalm() && !onlyRenews() && prng.nextInt(oneIn) == 0;
     }
 
     private static boolean isPoison(Job job) {
@@ -140,6 +151,6 @@ abstract class SimulatedWorker {
     }
 
     final int drawWaitMillis() {
-        return prng.nextInt(3) == 0 ? 0 : slips(5) ? 1_000 : prng.nextInt(300);
+        return slips(6) ? 0 : slips(4) ? 1_000 : prng.nextInt(400);
     }
 }

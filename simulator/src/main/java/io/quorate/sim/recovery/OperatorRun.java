@@ -348,7 +348,7 @@ public final class OperatorRun {
         for (int left = millis; left > 0; left -= STEP_MILLIS) {
             clients.discover();
             clients.work();
-            queues.ifPresent(QueueClients::step);
+            queues.ifPresent(QueueClients::stepInBursts);
             if (cluster.oneIn(STATUS_EVERY_STEPS) && !cluster.up().isEmpty()) {
                 health.ask(cluster.any(cluster.up()));
             }

@@ -86,7 +86,7 @@ public final class QueueRun {
         prng = new Prng(seed);
         int nodes = prng.nextInt(8) == 0 ? 1 : 3;
         cluster = new UncheckedCluster(
-                prng, SimulationOptions.draw(prng.split(), Set.of()).calm(), nodes, nodes, false, timeline);
+                prng, SimulationOptions.draw(prng.split(), Set.of()).frugal(prng), nodes, nodes, false, timeline);
         faults = new Faults(cluster, new ClusterClients(cluster, false));
         cleanup = cluster.any(List.of(Cleanup.values()));
         QueueWorld world = new QueueWorld(
@@ -99,7 +99,7 @@ public final class QueueRun {
                 topic -> cleanup == Cleanup.COMPACTION,
                 groupId -> false);
         queues = new QueueClients(world, false, nodes, prng.split());
-        transactions = cluster.oneIn(3)
+        transactions = cluster.oneIn(4)
                 ? Optional.of(new TransactionalWriter("writer", prng.split(), cluster::atAll, this::begin))
                 : Optional.empty();
     }
@@ -112,7 +112,7 @@ public final class QueueRun {
     private SimulationReport run(long seed) {
         found();
         cluster.network.delayExchanges(cluster.any(List.of(0, 0, 100)));
-        for (int left = 2 + prng.nextInt(3); left > 0; left--) {
+        for (int left = 2 + prng.nextInt(2); left > 0; left--) {
             work(prng.nextInt(600));
             beginFault(cluster.any(partitions));
             work(prng.nextInt(900));
@@ -261,7 +261,13 @@ public final class QueueRun {
                 work(300);
                 faults.kill(node);
             }
-            case 7, 8 -> deafen(node, partition.groupId());
+            case 7 -> deafen(node, partition.groupId());
+            case 8 -> {
+                queues.renewAt(node, 1_200);
+                cluster.pass(UncheckedCluster.STEP_MILLIS);
+                deafen(node, partition.groupId());
+                work(600);
+            }
             default -> {
                 // The next leader may have an older registry than its log.
                 deafen(other, GroupName.METADATA.groupId());

@@ -470,6 +470,28 @@ public record SimulationOptions(
         });
     }
 
+    /** A calm copy with quick elections and few heartbeats. In one of four, Raft keeps its tiny limits, which cost many messages. */
+    public SimulationOptions frugal(Prng prng) {
+        boolean isTight = oneIn(prng, 4);
+        return calm().copy(draft -> {
+            draft.tickMillis = 40;
+            draft.raft = withLeases(
+                    new RaftConfig(
+                                    SHORT_ELECTION_TIMEOUT_TICKS,
+                                    2,
+                                    isTight ? raft.maxAppendBytes() : PLENTY_BYTES,
+                                    isTight ? raft.maxInflightBytes() : PLENTY_BYTES,
+                                    raft.maxInflightAppends(),
+                                    raft.maxUncommittedBytes(),
+                                    isTight ? raft.tailBytes() : PLENTY_BYTES)
+                            .quiescingAfter(pick(prng, 0, 4, 10, 10)),
+                    prng);
+            draft.housekeepingMillis = pick(prng, 100, SHORT_HOUSEKEEPING_MILLIS, 1_000);
+            draft.logStore = new LogStoreConfig(
+                    Math.min(logStore.segmentBytes(), 2 * SMALL_SEGMENT_BYTES), 0, logStore.indexIntervalBytes());
+        });
+    }
+
     /** A copy whose faults last long enough for a revocation and the five seconds after it. */
     SimulationOptions outlastingLeases() {
         return copy(draft -> draft.faultyMillis = LONG_FAULTY_MILLIS);

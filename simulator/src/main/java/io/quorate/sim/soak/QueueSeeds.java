@@ -18,7 +18,7 @@ import java.io.StringWriter;
 /** The seeds of a soak in which all have queues. Most are a {@link QueueRun}, because the other runs cost many times as much. */
 public final class QueueSeeds {
     /** A prime, so that each process of a soak gets its share of each kind. */
-    private static final int CYCLE = 29;
+    private static final int CYCLE = 101;
 
     private QueueSeeds() {}
 

@@ -102,6 +102,14 @@ public final class Soak {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:+UseSerialGC",
+                        // Only Linux has huge pages. With less inlining, the compiler is done much sooner.
+                        "-XX:+IgnoreUnrecognizedVMOptions",
+                        "-XX:-PrintWarnings",
+                        "-Xlog:disable",
+                        "-XX:+UseTransparentHugePages",
+                        "-XX:FreqInlineSize=50",
+                        "-XX:InlineSmallCode=1000",
+                        "-XX:MaxInlineLevel=6",
                         // The simulated disks of a seed with many partitions hold more than 512 MiB.
                         "-Xmx2g",
                         "-Xms1g",
