@@ -118,6 +118,23 @@ describe('an action that can destroy something has its guard', () => {
   }
 });
 
+describe('a dialog that deletes records', () => {
+  inBrowser('names the queues that have not finished them', async page => {
+    const name = await fixture('');
+    await cluster.call('POST /v1/queues', {queue: `${name}-jobs`, topics: [name]});
+    while ((await cluster.call(`GET /v1/summaries/queues?topic=${name}`)).queues[0]?.counts?.waiting !== String(RECORDS)) {
+      await pause(200);
+    }
+
+    for (const trial of ['topics/% > Delete', 'topics/%/0 > Trim > First offset to keep=7', 'topics/% > Change > Keep records for=1ms']) {
+      const open = await begin(page, trial, name);
+      await seePrice(open, `The queue ${name}-jobs has 10 unfinished records`);
+      await press(open.dialog, 'Cancel');
+      await open.dialog.waitFor({state: 'detached'});
+    }
+  });
+});
+
 describe('the retention of a topic', () => {
   inBrowser('is shown with its unit, and gets longer without a question', async page => {
     const name = await fixture('', {'retention.ms': '604800000'});

@@ -14,7 +14,7 @@ import {logs, reported, roleOf} from '../ui/logs.js';
 import {choices, command, figures, heading, nodeLink, none, panel, tag} from '../ui/parts.js';
 import {empty, loaded} from '../ui/states.js';
 import {table} from '../ui/table.js';
-import {priceOfTrim} from './prices.js';
+import {priceOfTrim, withUnfinishedWork} from './prices.js';
 
 const END_RECORDS = 1_000n;
 const RECENT_EVENTS = 4;
@@ -120,7 +120,7 @@ const trim = ({topic, partition, groupId, lowWatermark, highWatermark}) => actio
   about: 'This deletes all records below an offset, for good.',
   right: {operation: 'delete', topic},
   danger: true,
-  preview: value => priceOfTrim(topic, partition, value('offset')),
+  preview: value => withUnfinishedWork(topic, priceOfTrim(topic, partition, value('offset'))),
   confirm: `${topic}/${partition}`,
   fields: [{name: 'offset', label: 'First offset to keep', required: true, pattern: '\\d+', hint: highWatermark && `The log goes from ${lowWatermark} to ${highWatermark}.`}],
   route: 'POST /v1/topics/{topic}/partitions/{partition}/trim',

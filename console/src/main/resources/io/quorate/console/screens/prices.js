@@ -2,6 +2,7 @@
 import {call} from '../core/api.js';
 import {count, plural} from '../core/format.js';
 import {now} from '../core/live.js';
+import {unfinishedWork} from '../core/unfinished.js';
 import {DURATION, SIZE, written} from '../core/units.js';
 import {notice} from '../ui/parts.js';
 
@@ -28,6 +29,12 @@ async function logsOf(topic) {
 
 /** @param {Log[]} logs */
 const recordsOf = logs => sum(logs.map(log => log.records));
+
+/** @param {string} topic @param {Promise<View>} price of a change that deletes records */
+export async function withUnfinishedWork(topic, price) {
+  const [own, page] = await Promise.all([price, call('GET /v1/summaries/queues', {topic, limit: LARGEST_PAGE}).catch(() => undefined)]);
+  return [own, ...unfinishedWork(page).map(sentence => notice('warn', sentence))];
+}
 
 /** @param {string} topic @param {number} partitions */
 export async function priceOfTopic(topic, partitions) {

@@ -17,7 +17,7 @@ import {compactionPanel, LAGS, lagsOf, stricterCompaction} from './compaction.js
 import {someGroups} from './group-excerpt.js';
 import {keyLookup} from './key-lookup.js';
 import {partitionList} from './partition-list.js';
-import {priceOfCompaction, priceOfQueues, priceOfReplicas, priceOfRetention, priceOfTopic} from './prices.js';
+import {priceOfCompaction, priceOfQueues, priceOfReplicas, priceOfRetention, priceOfTopic, withUnfinishedWork} from './prices.js';
 
 /** The settings that limit what is kept. */
 const LIMITS = new Map([['retention.ms', DURATION], ['retention.bytes', SIZE]]);
@@ -231,7 +231,7 @@ function alter(described) {
       const [limits, lags, left] = [stricterLimits(value, present), compacts(value), fewer(value('replicas'))];
       const queues = stricterQueues(value, present);
       return Promise.all([
-        limits ? priceOfRetention(described, limits) : nothing,
+        limits ? withUnfinishedWork(topic, priceOfRetention(described, limits)) : nothing,
         queues.length > 0 ? priceOfQueues(described, queues) : nothing,
         lags ? priceOfCompaction(described, lags, !lagsOf(present)) : nothing,
         left ? priceOfReplicas(described, left) : nothing,
@@ -262,7 +262,7 @@ const remove = ({name: topic, partitions}) => actionButton({
   title: `Delete ${topic}`,
   right: {operation: 'delete', topic},
   danger: true,
-  preview: () => priceOfTopic(topic, partitions.length),
+  preview: () => withUnfinishedWork(topic, priceOfTopic(topic, partitions.length)),
   confirm: topic,
   route: 'DELETE /v1/topics/{topic}',
   request: () => ({topic, groupId: partitions[0]?.groupId}),
