@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.delivery;
 
+import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.queue.DeadRecords;
 import io.quorate.node.replication.queue.QueueRegistry;
 import io.quorate.node.seam.Clock;
+import io.quorate.wire.RecordBatch;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -15,6 +17,12 @@ public final class NodeQueues {
     record Death(long groupId, long epoch, long offset) {}
 
     private final SpanCache cache;
+
+    // The log's turns count stored bytes, but queues keep a batch decompressed. It may stay after its turn, until an
+    // answer is cut from it.
+    private final ReadTurns openings = new ReadTurns(2 * RecordBatch.MAX_UNCOMPRESSED_BYTES);
+    private final ReadTurns coldOpenings = new ReadTurns(2 * RecordBatch.MAX_UNCOMPRESSED_BYTES);
+
     /** The oldest first. A row has no room for a text, and a letter usually follows within milliseconds. */
     private final Map<Death, String> reasons = new LinkedHashMap<>();
 
@@ -43,6 +51,11 @@ public final class NodeQueues {
 
     SpanCache cache() {
         return cache;
+    }
+
+    /** Limits the batches that are being opened. Those from the bucket hold up no others. */
+    ReadTurns openings(boolean isCold) {
+        return isCold ? coldOpenings : openings;
     }
 
     void keepReason(Death death, String reason) {

@@ -4,9 +4,11 @@ package io.quorate.node.replication.delivery;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.partition.Chunk;
 import io.quorate.node.replication.partition.PartitionLog;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,9 @@ final class SpanReader {
     private @Nullable Refusal failure;
 
     private long failedOffset;
+
+    /** Null unless this reader has one of these turns. It keeps it while it waits for a turn of the log. */
+    private @Nullable ReadTurns turn;
 
     /** @param onProgress runs when it is worth asking again */
     SpanReader(Term term, Runnable onProgress) {
@@ -63,13 +68,39 @@ final class SpanReader {
         }
         isBusy = true;
         beganMillis = term.monotonicMillis();
+        if (turn == null) {
+            ReadTurns turns = term.node().openings(log.isCold(offset));
+            if (!turns.begin(() -> term.loop().run(this::resume))) {
+                return null;
+            }
+            turn = turns;
+        }
         log.scanCommitted(
                 offset,
                 maxBytes,
-                () -> term.loop().run(this::resume),
+                () -> term.loop().run(this::onTurnOfLog),
                 chunk -> new Result.Ok<>(new Read(Span.of(offset, chunk), chunk.sizeBytes())),
-                result -> result.ifOkOrElse(this::onRead, refusal -> onFailed(offset, refusal)));
+                result -> endTurnAfter(() -> result.ifOkOrElse(this::onRead, refusal -> onFailed(offset, refusal))));
         return null;
+    }
+
+    /** The queue may no longer need the read. */
+    private void onTurnOfLog() {
+        resume();
+        if (!isBusy) {
+            endTurnAfter(() -> {});
+        }
+    }
+
+    /** A read that the last step starts goes behind those that wait. */
+    private void endTurnAfter(Runnable lastStep) {
+        ReadTurns ended = Objects.requireNonNull(turn);
+        turn = null;
+        try {
+            lastStep.run();
+        } finally {
+            ended.end();
+        }
     }
 
     /** Whether the loop may open or cut these batches. */

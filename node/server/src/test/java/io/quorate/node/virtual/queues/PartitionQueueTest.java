@@ -362,6 +362,29 @@ class PartitionQueueTest {
     }
 
     @Test
+    @DisplayName("opens at most two batches at once, however many queues ask")
+    void fewOpenings() {
+        start(1, PLAIN);
+        for (int i = 0; i < 30; i++) {
+            queue.others.add(new QueueCopy("q" + i, 1, 0, 0, QueueCopy.MIN_ROOM, 0, PLAIN));
+        }
+        queue.version++;
+        queue.figures();
+        queue.leader().slowReads(100);
+        int before = queue.leader().readTasks();
+        queue.append(Workers.compressed("x".repeat(10_000)));
+
+        List<Answer<Delivery>> locks = queue.others.stream()
+                .map(other -> new LockRequest(other.queue(), 1, 1 << 20, 0, false))
+                .map(request ->
+                        queue.<Delivery>send((partitions, answer) -> partitions.lock(queue.name, request, answer)))
+                .toList();
+
+        locks.forEach(lock -> has(queue.await(lock).value(), 0));
+        assertEquals(2, queue.leader().readTasks() - before);
+    }
+
+    @Test
     @DisplayName("lets no row in a hanging bucket hold up the others")
     void tiering() {
         TopicSettings tiered = TopicSettings.DEFAULT
