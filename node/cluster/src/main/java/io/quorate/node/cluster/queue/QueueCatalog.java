@@ -5,6 +5,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.namespace.Limit;
+import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.namespace.NamespaceTable;
 import io.quorate.node.cluster.namespace.PrefixCounts;
 import io.quorate.node.cluster.queue.QueueDefinition.Pair;
@@ -27,6 +28,7 @@ import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The queues, by name. It is a part of the registry, and only the registry changes it.
@@ -55,6 +57,7 @@ public final class QueueCatalog {
     private long pairs;
     private long textBytes;
     private long changes;
+    private RoomLedger.@Nullable Count counted;
 
     /**
      * @param groupIds returns those of a topic's partitions, in order
@@ -130,9 +133,16 @@ public final class QueueCatalog {
         return counts;
     }
 
-    /** Counts the room that is given out now. It looks at every pair. */
+    /** Counts the room that is given out now. After a change, it looks at every pair. */
     public RoomLedger room(int clusterRows) {
-        return new RoomLedger(this, namespaces.get(), clusterRows);
+        List<String> prefixes =
+                namespaces.get().all().stream().map(Namespace::prefix).toList();
+        if (counted == null
+                || counted.changes() != changes
+                || !counted.prefixes().equals(prefixes)) {
+            counted = RoomLedger.Count.of(this, prefixes);
+        }
+        return new RoomLedger(counted, namespaces.get(), clusterRows);
     }
 
     // ---- changes

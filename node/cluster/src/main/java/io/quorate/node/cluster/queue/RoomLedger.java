@@ -36,15 +36,28 @@ public final class RoomLedger {
      */
     public record Bound(long freeRows, Supplier<String> advice) {}
 
+    /** The extra rows of all pairs. Counting them takes long, so the ledgers share one count until a queue or a prefix changes. */
+    record Count(long changes, List<String> prefixes, PrefixCounts byPrefix, Map<Long, Integer> byPartition) {
+        static Count of(QueueCatalog queues, List<String> prefixes) {
+            Map<Long, Integer> byPartition = new TreeMap<>();
+            queues.all().stream()
+                    .flatMap(QueueDefinition::pairs)
+                    .filter(pair -> pair.extraRows() > 0)
+                    .forEach(pair -> byPartition.merge(pair.groupId(), pair.extraRows(), Integer::sum));
+            return new Count(queues.changes(), prefixes, queues.extraRowCounts(), byPartition);
+        }
+    }
+
     private final NamespaceTable namespaces;
     private final int clusterRows;
     private final PrefixCounts byPrefix = new PrefixCounts();
     private final Map<Long, Integer> byPartition = new TreeMap<>();
 
-    RoomLedger(QueueCatalog queues, NamespaceTable namespaces, int clusterRows) {
+    RoomLedger(Count count, NamespaceTable namespaces, int clusterRows) {
         this.namespaces = namespaces;
         this.clusterRows = clusterRows;
-        queues.all().forEach(queue -> queue.pairs().forEach(pair -> add(queue.name(), pair, pair.extraRows())));
+        count.byPrefix().byPrefix().forEach(byPrefix::add);
+        byPartition.putAll(count.byPartition());
     }
 
     /** Returns the extra rows that the pair has after its wish, and counts them. No limit takes room away. */

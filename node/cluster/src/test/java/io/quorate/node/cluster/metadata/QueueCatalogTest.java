@@ -215,6 +215,16 @@ class QueueCatalogTest {
     }
 
     @Test
+    @DisplayName("counts older rows for a new namespace, and no rows that a ledger has only tried")
+    void recounts() {
+        assertBound("shop.a", 150, 150, "raise queues.max_rows");
+        shop(Map.of(Limit.QUEUE_ROWS, 200L));
+
+        assertEquals(200, queues.room(ROWS).grant("shop.a", pair("shop.a", 0), 300));
+        assertEquals(50, queues.room(ROWS).boundOf("shop.a", pair("shop.a", 0)).freeRows());
+    }
+
+    @Test
     @DisplayName("refuses queues, topics and partitions beyond its limits, and names the cure")
     void limits() {
         IntStream.range(0, 100).forEach(i -> define("q" + i, "jobs"));
@@ -260,7 +270,7 @@ class QueueCatalogTest {
     }
 
     @Test
-    @DisplayName("keeps its queues in a snapshot")
+    @DisplayName("writes and reads its queues as the stored bytes of a snapshot of level 4")
     void snapshot() {
         apply(new QueueChange.Define(
                 "q",
@@ -270,8 +280,20 @@ class QueueCatalogTest {
                 plan("q", "jobs").starts()));
         apply(wish("q", 100, ROWS));
 
+        String stored = "08031003" // version, next group
+                + "1a1f08011208636c69656e743a311901000000000000002206706565723a313002" // node
+                + "22220a046a6f62731001320b08011201011a0101220101320b08021201011a0101220101" // topic
+                + "28045001"
+                + "6a4f0a0171108480808010188480808010" // the queue's name, id and version
+                + "2216080112120a0b71756575652e6f7264657212036b6579" // its settings
+                + "2a260a046a6f6273" // its topic
+                + "12120a0608011007180310848080801018642001" // a pair with a start and extra rows
+                + "120a0a020802108480808010"; // one without
+
+        assertEquals(stored, HexFormat.of().formatHex(registry.freeze().encode().toByteArray()));
         assertEquals(
                 List.copyOf(queues.all()),
-                RegistryCodec.decode(registry.freeze().encode()).queues());
+                RegistryCodec.decode(Payload.wrap(HexFormat.of().parseHex(stored)))
+                        .queues());
     }
 }
