@@ -123,7 +123,7 @@ public final class UnreadBudget {
         return new Refusal(
                 Reason.OVERLOADED,
                 "this node has " + usedBytes + " bytes of unread responses; the limit is " + limitBytes
-                        + " (limits.max_unread_bytes)",
+                        + " (limits.max_unread_bytes); try again later, or give the node more memory",
                 Map.of(),
                 RETRY_MILLIS);
     }
