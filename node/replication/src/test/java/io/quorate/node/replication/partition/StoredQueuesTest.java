@@ -4,6 +4,7 @@ package io.quorate.node.replication.partition;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueCopy;
@@ -13,6 +14,8 @@ import io.quorate.node.replication.queue.QueueRules;
 import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.queue.Row;
 import io.quorate.node.replication.queue.Row.State;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.Payload;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -67,6 +70,20 @@ class StoredQueuesTest {
         assertEquals(hex("06" + STORED + "01ff"), PartitionCodec.withQueues(table.state(), rest));
         assertEquals(rest, PartitionCodec.restoreQueues(rest, table));
         assertEquals(rest, PartitionCodec.withQueues(table.state(), rest));
+    }
+
+    @Test
+    @DisplayName("are read and written with the whole state of a partition, as in feature level 4")
+    void wholeState() {
+        Payload stored =
+                hex("06" + STORED + "01 0000000000000002 0000000000000001 00000000"); // the trim, and no producers
+        PartitionStateMachine partition = new PartitionStateMachine(new GroupName(1, "jobs", 0), (id, command) -> {});
+
+        partition.restore(new GroupSnapshot(new EntryId(1, 6), 9, stored, Payload.EMPTY));
+
+        assertEquals(COMMANDS, partition.queues().state());
+        assertEquals(2, partition.lowWatermark());
+        assertEquals(stored, partition.freeze().encode());
     }
 
     @Test

@@ -140,4 +140,27 @@ class AuditTrailTest {
                 "OpenApi",
                 node.awaitAudit("scraper", "wrong password").get("action").getAsString());
     }
+
+    @Test
+    @DisplayName("has each change of a queue with its arguments, and a worker's calls only if they are refused")
+    void queues() throws Exception {
+        String queue = "/v1/queues/mailer";
+        node.admin.post("/v1/topics", "{'topic': 'mails'}");
+        node.admin.post("/v1/queues", "{'queue': 'mailer', 'topics': ['mails']}");
+        node.admin.send("PATCH", queue, "{'settings': {'queue.backoff.ms': '815'}}");
+        node.admin.post(queue + "/reset", "{'targets': [{'end': true}]}");
+        node.admin.send("POST", queue + "/receive", "{'waitMs': 0}");
+        Visitor stranger = node.user("stranger");
+        stranger.send("POST", queue + "/receive", "{}");
+        stranger.send("POST", queue + "/settle", "{}");
+        node.admin.send("DELETE", queue, "");
+
+        node.awaitAudit("CreateQueue", "mailer", "admin", "done", "mails");
+        node.awaitAudit("AlterQueue", "mailer", "admin", "done", "queue.backoff.ms");
+        node.awaitAudit("ResetQueue", "mailer", "admin", "done", "end: true");
+        node.awaitAudit("DeleteQueue", "mailer", "admin", "done");
+        node.awaitAudit("Receive", "mailer", "stranger", "refused");
+        node.awaitAudit("Settle", "mailer", "stranger", "refused");
+        assertEquals(1, node.audit("Receive", "mailer").size());
+    }
 }

@@ -195,4 +195,28 @@ class WorkerRightsTest {
         // The first half second of the quota is there at once.
         assertEquals(4_000, (double) (cluster.nowMillis() - start), 500);
     }
+
+    @Test
+    @DisplayName("pays for settlements from its quota of writes, which then refuses an append but no settlement")
+    void chargedSettlements() {
+        change(quota("ada", 1_024, -1, -1, -1));
+        cluster.append(jobs, plain(Collections.nCopies(30, "x").toArray(String[]::new)));
+        Settlements.Builder renewal = Settlements.newBuilder();
+        workers.await(receive(request().setTopic("jobs").setMaxRecords(30)))
+                .value()
+                .records()
+                .forEach(record -> renewal.addRenew(record.getReceipt()));
+        assertEquals(Optional.empty(), ada.tenant().admitAppend(1));
+
+        for (int i = 0; i < 5; i++) {
+            Answer<Settled> settled = enter(
+                    QueueActions.settle(QUEUE, Stream.empty()),
+                    QueueApi.class,
+                    (queues, done) -> queues.settle(QUEUE, renewal.build(), done));
+            assertEquals(Map.of(), workers.await(settled).value().failed());
+        }
+
+        assertEquals(
+                Reason.QUOTA_EXCEEDED, ada.tenant().admitAppend(1).orElseThrow().reason());
+    }
 }
