@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Writers that append 1 MiB at a time to one node. Unlike the Java client, they do not slow down when it refuses them. */
-final class Surge implements AutoCloseable {
+public final class Surge implements AutoCloseable {
     static final int RECORDS_PER_APPEND = 16;
 
     private static final int RECORD_BYTES = 64 << 10;
@@ -40,7 +40,7 @@ final class Surge implements AutoCloseable {
     private final AtomicLong answers = new AtomicLong();
     private volatile boolean stopped;
 
-    Surge(int port, String topic) {
+    public Surge(int port, String topic) {
         this.port = port;
         byte[] value = new byte[RECORD_BYTES];
         new Random(1).nextBytes(value);
@@ -53,7 +53,7 @@ final class Surge implements AutoCloseable {
     }
 
     /** Starts more writers, each with a connection of its own. */
-    void add(int writers, List<Integer> partitions) {
+    public void add(int writers, List<Integer> partitions) {
         for (int i = 0; i < writers; i++) {
             ManagedChannel connection = Grpc.newChannelBuilder("127.0.0.1:" + port, InsecureChannelCredentials.create())
                     .build();
@@ -67,7 +67,7 @@ final class Surge implements AutoCloseable {
     }
 
     /** Begins no further appends. */
-    void stop() {
+    public void stop() {
         stopped = true;
     }
 
@@ -75,11 +75,11 @@ final class Surge implements AutoCloseable {
         return answers.get() == sent.get();
     }
 
-    long acknowledgedMib() {
+    public long acknowledgedMib() {
         return acknowledged.get();
     }
 
-    boolean wasRefused(String text) {
+    public boolean wasRefused(String text) {
         return refusals.keySet().stream().anyMatch(reason -> reason.contains(text));
     }
 
