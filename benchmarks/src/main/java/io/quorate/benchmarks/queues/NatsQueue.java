@@ -62,7 +62,11 @@ final class NatsQueue implements WorkQueue {
         this.management = connect(1).jetStreamManagement();
         Contender.await("a stream of NATS", Contender.LEADER_POLL, this::addStream);
         management.addOrUpdateConsumer(
-                name, ConsumerConfiguration.builder().durable(name).build());
+                name,
+                ConsumerConfiguration.builder()
+                        .durable(name)
+                        .filterSubject(name)
+                        .build());
         this.publisher = connect(leaderOf(management.getStreamInfo(name).getClusterInfo()))
                 .jetStream();
     }

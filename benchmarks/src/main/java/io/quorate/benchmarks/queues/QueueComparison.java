@@ -40,6 +40,11 @@ public final class QueueComparison {
     /** The arguments are the repository, the directory, the rounds, the ms of a turn, the loads, and the logs. */
     public static void main(String[] arguments) throws Exception {
         Comparison.killNodesOnExit();
+        // The threads of the clients would keep a failed run alive.
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
+            failure.printStackTrace();
+            System.exit(1);
+        });
         List<Cluster> clusters = new ArrayList<>();
         try {
             for (String name : Arrays.copyOfRange(arguments, 5, arguments.length)) {
