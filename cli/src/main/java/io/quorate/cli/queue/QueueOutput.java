@@ -89,7 +89,7 @@ final class QueueOutput {
 
     private static String diagnosis(QueueSummary queue) {
         return switch (queue.getHealth()) {
-            case HEALTH_HEALTHY -> "ok";
+            case HEALTH_HEALTHY -> queue.getTopicsCount() == 0 && isWhole(queue) ? "no topics" : "ok";
             case HEALTH_DEGRADED, HEALTH_UNAVAILABLE -> queue.getCause();
             default -> "?";
         };
