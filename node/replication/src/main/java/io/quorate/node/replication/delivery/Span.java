@@ -10,7 +10,6 @@ import io.quorate.wire.Compression;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
-import io.quorate.wire.RecordHeader;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -23,9 +22,6 @@ import org.jspecify.annotations.Nullable;
  * other offsets are holes. Immutable.
  */
 final class Span {
-    /** Schedules a record. Its value is a decimal number of milliseconds since 1970. */
-    private static final String NOT_BEFORE = "quorate.not-before";
-
     /** No further batch of a chunk is opened beyond this. A chunk may decompress to thousands of times its size. */
     private static final int MAX_OPENED_BYTES = 2 << 20;
     /** The objects of a span, and its places in the cache. */
@@ -116,7 +112,7 @@ final class Span {
                     opened.offsetDeltas[at] = (int) (record.offset() - batch.baseOffset());
                     opened.sizes[at] = record.contentBytes();
                     opened.keys[at] = record.hasKey() ? hash(record.key()) : 0;
-                    opened.notBeforeMillis[at] = notBeforeMillis(record);
+                    opened.notBeforeMillis[at] = NotBefore.millisOf(record);
                 }
             }
             return new Span(from, batch.baseOffset() + opened.offsetDeltas[count - 1] + 1, batch, opened);
@@ -140,26 +136,6 @@ final class Span {
             hash = (hash ^ (each & 0xff)) * 0x100000001b3L;
         }
         return hash == 0 ? 1 : hash;
-    }
-
-    /** By the last such header; 0 if there is none, or if it is malformed. */
-    private static long notBeforeMillis(RecordCursor record) {
-        long millis = 0;
-        for (RecordHeader header : record.headers()) {
-            millis = header.name().equals(NOT_BEFORE) ? parse(header.value()) : millis;
-        }
-        return millis;
-    }
-
-    private static long parse(byte[] digits) {
-        long value = 0;
-        for (byte digit : digits) {
-            if (digit < '0' || digit > '9' || value > (Long.MAX_VALUE - (digit - '0')) / 10) {
-                return 0;
-            }
-            value = value * 10 + (digit - '0');
-        }
-        return value;
     }
 
     static boolean isCompressed(StoredBatch batch) {

@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The batches that queues have opened")
 class SpanTest {
@@ -59,6 +61,15 @@ class SpanTest {
         for (long offset = 2; offset < 6; offset++) {
             assertEquals(Row.of(offset, 0, State.READY, 10), span.rowAt(offset, false, 100));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1500", "1500.25", "1500\n", "1970-01-01T00:00:01.5Z", "1970-01-01 01:00:01.500000+01:00"})
+    @DisplayName("take a schedule as scripts write it")
+    void schedules(String text) {
+        Span span = open(0, 1, batch(0, 1, text)).get(0);
+
+        assertEquals(Row.of(0, 0, State.DELAYED, 1_500), span.rowAt(0, false, 100));
     }
 
     @Test
