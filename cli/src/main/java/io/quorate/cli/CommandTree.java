@@ -230,19 +230,20 @@ final class CommandTree {
                     ExitCode.USAGE);
         }
         String command = e.getCommandLine().getCommandSpec().qualifiedName(" ");
-        String suggestion = "";
-        if (e instanceof UnmatchedArgumentException unmatched) {
-            List<String> suggestions = unmatched.getSuggestions();
-            suggestion = suggestions.isEmpty() ? "" : "did you mean " + String.join(" or ", suggestions) + "? ";
-            // Without the "--" that a verb's synopsis has, the unknown option is probably one of the user's program.
-            for (String synopsis :
-                    e.getCommandLine().getCommandSpec().usageMessage().customSynopsis()) {
-                if (synopsis.contains(" -- ") && !arguments.contains("--")) {
-                    suggestion = "write " + synopsis + "; ";
-                }
+        String suggestion = e instanceof UnmatchedArgumentException unmatched ? suggestionFor(unmatched) : "";
+        return print("USAGE", e.getMessage(), suggestion + command + " --help shows how", ExitCode.USAGE);
+    }
+
+    private String suggestionFor(UnmatchedArgumentException unmatched) {
+        // Without the "--" that a verb's synopsis has, the unknown option is probably one of the user's program.
+        for (String synopsis :
+                unmatched.getCommandLine().getCommandSpec().usageMessage().customSynopsis()) {
+            if (synopsis.contains(" -- ") && !arguments.contains("--")) {
+                return "write " + synopsis + "; ";
             }
         }
-        return print("USAGE", e.getMessage(), suggestion + command + " --help shows how", ExitCode.USAGE);
+        List<String> suggestions = unmatched.getSuggestions();
+        return suggestions.isEmpty() ? "" : "did you mean " + String.join(" or ", suggestions) + "? ";
     }
 
     private static boolean isOptionWithSecret(String argument) {
