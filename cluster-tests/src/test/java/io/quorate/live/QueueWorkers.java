@@ -68,7 +68,7 @@ final class QueueWorkers implements AutoCloseable {
 
     private static final int WAIT_MILLIS = 2_000;
     private static final int TIMEOUT_MILLIS = 8_000;
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final int ROUNDS_PER_SECOND = 10;
 
     private final OutputStream history;
     private final Path hold;
@@ -136,14 +136,14 @@ final class QueueWorkers implements AutoCloseable {
         int job = Integer.parseInt(value);
         note(id, Kind.GETS, job, delivery);
         // The job takes time, so that the fastest protocol cannot take all jobs.
-        LockSupport.parkNanos(PAUSE_NANOS);
+        new Pace(ROUNDS_PER_SECOND).await(1);
         AcknowledgeType outcome = outcomeOf(job, delivery);
         if (outcome == AcknowledgeType.ACCEPT) {
             if (Files.exists(hold)) {
                 note(id, Kind.HOLDS, job, delivery);
             }
             while (Files.exists(hold) && !Thread.currentThread().isInterrupted()) {
-                LockSupport.parkNanos(PAUSE_NANOS);
+                new Pace(ROUNDS_PER_SECOND).await(1);
             }
             note(id, Kind.ACCEPTS, job, delivery);
         }
@@ -191,7 +191,7 @@ final class QueueWorkers implements AutoCloseable {
                 round.at(node % nodes);
             } catch (IOException | StatusRuntimeException failed) {
                 node++;
-                LockSupport.parkNanos(5 * PAUSE_NANOS);
+                new Pace(ROUNDS_PER_SECOND).await(5);
             }
         }
     }
