@@ -1,4 +1,4 @@
-// Names the queues that may lose work when records of a topic are deleted, as quorate topic delete does.
+// Names the queues that may lose work when records of a topic are deleted, as the command does.
 import {plural} from './format.js';
 
 /** @param {Api['ListQueueSummariesResponse'] | undefined} page the queues of the topic, if the node has listed them */
