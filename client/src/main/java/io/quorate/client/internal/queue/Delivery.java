@@ -3,6 +3,7 @@ package io.quorate.client.internal.queue;
 
 import io.quorate.client.ReceivedRecord;
 import io.quorate.client.internal.consumer.Causes;
+import io.quorate.client.internal.net.Durations;
 import io.quorate.client.internal.route.TopicValues;
 import io.quorate.client.queue.Job;
 import io.quorate.client.queue.Worker;
@@ -139,7 +140,7 @@ final class Delivery implements Job {
             throw new IllegalArgumentException(
                     "delay is " + delay + "; it must be 0 to " + LONGEST_DELAY.toDays() + " days");
         }
-        choose(new Verdict(Outcome.RELEASED, cause, OptionalLong.of(delay.toMillis())));
+        choose(new Verdict(Outcome.RELEASED, cause, OptionalLong.of(Durations.millis(delay))));
     }
 
     @Override
