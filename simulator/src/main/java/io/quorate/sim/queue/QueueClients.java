@@ -54,7 +54,13 @@ public final class QueueClients {
         hasLetters = prng.nextInt(2) == 0;
         for (String name : names) {
             QueueOwner owner = new QueueOwner(
-                    name, world, checker, !hasManyRecords && prng.nextInt(5) < 2, hasLetters, prng.split());
+                    name,
+                    world,
+                    checker,
+                    !hasManyRecords && prng.nextInt(5) < 2,
+                    hasManyRecords,
+                    hasLetters,
+                    prng.split());
             owners.add(owner);
             for (int left = 2 + prng.nextInt(3 / names.size()); left > 0; left--) {
                 workers.add(

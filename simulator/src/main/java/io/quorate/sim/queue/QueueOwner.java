@@ -39,13 +39,21 @@ final class QueueOwner {
     private long calmSinceMillis;
     private boolean isCalm;
 
-    QueueOwner(String name, QueueWorld world, QueueChecker checker, boolean isOrdered, boolean hasLetters, Prng prng) {
+    QueueOwner(
+            String name,
+            QueueWorld world,
+            QueueChecker checker,
+            boolean isOrdered,
+            boolean hasManyRecords,
+            boolean hasLetters,
+            Prng prng) {
         this.name = name;
         this.world = world;
         this.checker = checker;
         this.prng = prng;
         changesOneIn = pick(15, 60, 1_000);
-        int limit = pick(0, 1, 2, 3, 5);
+        // A last delivery goes alone. So with a limit of 1, each record costs its own commits.
+        int limit = pick(0, hasManyRecords ? 2 : 1, 2, 3, 5);
         set(QueueSetting.START, QueueSetting.EARLIEST);
         set(QueueSetting.ORDER, isOrdered ? "key" : "none");
         set(QueueSetting.DELIVERY_LIMIT, limit);

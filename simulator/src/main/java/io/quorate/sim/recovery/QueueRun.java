@@ -127,7 +127,7 @@ public final class QueueRun {
         transactions.ifPresent(writer -> init("writer"));
         queues.finishAll(cluster::pass);
         long convergenceMillis = cluster.time.nowMillis() - calmMillis;
-        if (cluster.oneIn(3)) {
+        if (cluster.oneIn(3) || transactions.isPresent()) {
             probe(cluster.any(partitions));
         }
         return new SimulationReport(
