@@ -10,6 +10,7 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 import io.quorate.internal.v1.AccessCommand;
+import io.quorate.internal.v1.ChangeQueuesCommand;
 import io.quorate.internal.v1.IssuerCommand;
 import io.quorate.internal.v1.KnownPeers;
 import io.quorate.internal.v1.MetadataCommand;
@@ -17,9 +18,11 @@ import io.quorate.internal.v1.NodeReport;
 import io.quorate.internal.v1.PeerFrame;
 import io.quorate.internal.v1.RecoveryPlan;
 import io.quorate.internal.v1.RelayedGroupRequest;
+import io.quorate.internal.v1.ShareProgressRequest;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.TransactionalId;
 import io.quorate.internal.v1.UsageReport;
+import io.quorate.internal.v1.WorkQuestion;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.ErrorReason;
@@ -28,6 +31,7 @@ import io.quorate.v1.GetStatusRequest;
 import io.quorate.v1.IssuerSettings;
 import io.quorate.v1.Namespace;
 import io.quorate.v1.ReadTopicRequest;
+import io.quorate.v1.ReceiveRequest;
 import io.quorate.v1.SearchRequest;
 import io.quorate.v1.SecurityMode;
 import io.quorate.v1.Topic;
@@ -72,6 +76,10 @@ class ReleasedProtocolTest {
             IssuerSettings.getDescriptor().getFile(),
             IssuerCommand.getDescriptor().getFile(),
             RelayedGroupRequest.getDescriptor().getFile(),
+            ReceiveRequest.getDescriptor().getFile(),
+            ChangeQueuesCommand.getDescriptor().getFile(),
+            WorkQuestion.getDescriptor().getFile(),
+            ShareProgressRequest.getDescriptor().getFile(),
             KnownPeers.getDescriptor().getFile());
 
     private static TreeSet<String> known() {
