@@ -111,8 +111,27 @@ public final class JavaDriver implements Callable<Void> {
                     isOpen = words.get(0).equals("send");
                     out.println("done");
                 } catch (KafkaException | ExecutionException failure) {
+                    if (failure instanceof ExecutionException) {
+                        awaitErrorState(producer);
+                    }
                     out.println("failed " + failure + " " + failure.getCause());
                 }
+            }
+        }
+    }
+
+    /**
+     * The client fails a record's future before it notes the error. An abort in between asks for no new epoch, so the
+     * next transaction would fail too.
+     */
+    private static void awaitErrorState(KafkaProducer<?, ?> producer) {
+        while (!Thread.currentThread().isInterrupted()) {
+            try {
+                producer.beginTransaction();
+            } catch (IllegalStateException stillOpen) {
+                Thread.onSpinWait();
+            } catch (KafkaException noted) {
+                return;
             }
         }
     }
