@@ -48,6 +48,7 @@ class HttpsTest {
             "ListTopicSummaries",
             "ListPartitionSummaries",
             "ListGroupSummaries",
+            "ListQueues",
             "ListQueueSummaries",
             "DescribeCluster",
             "WhoAmI",
