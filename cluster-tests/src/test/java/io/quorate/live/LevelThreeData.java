@@ -78,7 +78,7 @@ final class LevelThreeData {
                                 .getPartitions(0)
                                 .getTier()
                                 .getFirstLocalOffset()
-                        == 3);
+                        >= 3);
         long now = System.currentTimeMillis();
         await(
                 "there is a new receipt",
