@@ -199,12 +199,12 @@ class QueueWorkVerbTest {
     @Test
     @DisplayName("cannot free records for a mistyped name in retention.queues, and topic alter says so")
     void mistypedRetention() {
-        queue("kept", "");
+        queue("spelt", "");
 
-        Ran ran = succeed("topic alter kept --set retention.queues=kept,kpet");
+        Ran ran = succeed("topic alter spelt --set retention.queues=spelt,splet");
 
-        assertContains("no queue \"kpet\" reads kept", ran.err());
-        assertFalse(ran.err().contains("no queue \"kept\""), ran.err());
+        assertContains("no queue \"splet\" reads spelt", ran.err());
+        assertFalse(ran.err().contains("no queue \"spelt\""), ran.err());
     }
 
     @Test
