@@ -164,7 +164,7 @@ record ReceiptRouter(NodeContext node, WorkQuestions leaders, Attempts attempts)
         Refusal refusal = result instanceof Result.Refused<WorkAnswer> refused ? refused.refusal() : LOCK_LOST;
         for (int index = 0; index < settle.getRangesCount(); index++) {
             if (!(result instanceof Result.Ok<WorkAnswer> answered
-                    && answered.value().getHeld(index))) {
+                    && answered.value().getHeld(index) == 1)) {
                 WorkQuestion.Range range = settle.getRanges(index);
                 failed.computeIfAbsent(refusal, first -> new ArrayList<>())
                         .add(new Receipt(groupId, range.getFirstOffset(), range.getEpoch(), range.getLock()).text());

@@ -140,8 +140,10 @@ final class WorkQuestions {
                         partition,
                         queue,
                         settlementsOf(question.getSettle()),
-                        result -> answer.accept(result.map(
-                                held -> WorkAnswer.newBuilder().addAllHeld(held).build())));
+                        result -> answer.accept(result.map(held -> WorkAnswer.newBuilder()
+                                .addAllHeld(
+                                        held.stream().map(each -> each ? 1 : 0).toList())
+                                .build())));
             case AWAIT_MS ->
                 partitions.awaitWork(
                         partition,
