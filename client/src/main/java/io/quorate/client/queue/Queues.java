@@ -10,6 +10,9 @@ import java.util.SortedMap;
 /**
  * Manages queues. Thread-safe. Each method waits for its answer, and throws {@link io.quorate.client.QuorateException} if
  * it is refused or out of time. The reason is UNKNOWN_QUEUE if there is no such queue.
+ *
+ * <p>A reset, a deletion and the removal of a topic take effect at most once. If the answer is lost, they fail with the
+ * outcome UNKNOWN. Look at the queue before you repeat them.
  */
 public interface Queues {
     /**
@@ -48,8 +51,7 @@ public interface Queues {
 
     /**
      * Starts partitions anew, and returns their first offsets. The running jobs of these partitions lose their locks.
-     * If an answer is lost, the reset is repeated, and the jobs that were done in between come again. A topic
-     * that the queue does not have joins it.
+     * A topic that the queue does not have joins it.
      */
     SortedMap<TopicPartition, Long> reset(String queue, List<OffsetReset> resets);
 

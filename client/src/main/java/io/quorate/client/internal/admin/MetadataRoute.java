@@ -41,12 +41,16 @@ final class MetadataRoute implements Call.Route {
     /** If present, each node is asked this first. */
     private final Optional<GetTailRequest> probe;
 
+    /** Whether the call ends with the first attempt that may have taken effect. */
+    private final boolean isOnce;
+
     private MetadataRoute(Cluster cluster) {
-        this(cluster, Optional.empty());
+        this(cluster, Optional.empty(), /* isOnce= */ false);
     }
 
-    private MetadataRoute(Cluster cluster, Optional<GetTailRequest> probe) {
+    private MetadataRoute(Cluster cluster, Optional<GetTailRequest> probe, boolean isOnce) {
         this.probe = probe;
+        this.isOnce = isOnce;
         this.cluster = cluster;
         this.backoff = cluster.newBackoff();
     }
@@ -65,6 +69,13 @@ final class MetadataRoute implements Call.Route {
         return new Call<>(cluster, new MetadataRoute(cluster), what, method, () -> request, true).start();
     }
 
+    /** As {@link #change}, for one that must not take effect twice. Its attempt gets all the time of the call. */
+    static <Q, R> CompletableFuture<R> changeOnce(
+            Cluster cluster, String what, MethodDescriptor<Q, R> method, Q request) {
+        MetadataRoute route = new MetadataRoute(cluster, Optional.empty(), /* isOnce= */ true);
+        return new Call<>(cluster, route, what, method, () -> request, true).start();
+    }
+
     /**
      * Gets a current description from a node that ignores the fields for freshness. Such a node catches up with the
      * metadata leader before it calls a partition unknown. So it is first asked for one that no topic has. Any thread.
@@ -75,7 +86,7 @@ final class MetadataRoute implements Call.Route {
                 .setTopic(request.getTopic())
                 .setPartition(Integer.MAX_VALUE)
                 .build();
-        MetadataRoute route = new MetadataRoute(cluster, Optional.of(probe));
+        MetadataRoute route = new MetadataRoute(cluster, Optional.of(probe), /* isOnce= */ false);
         return new Call<>(cluster, route, what, TopicServiceGrpc.getDescribeTopicMethod(), () -> request, false)
                 .start();
     }
@@ -99,7 +110,7 @@ final class MetadataRoute implements Call.Route {
 
     private void send(Call<?, ?> call, NodeConnection node, long attemptNanos) {
         if (probe.isEmpty()) {
-            call.send(node, attemptNanos);
+            call.send(node, isOnce ? call.nanosLeft() : attemptNanos);
             return;
         }
         node.unary(
@@ -203,6 +214,11 @@ final class MetadataRoute implements Call.Route {
         if (!failure.is("QUOTA_EXCEEDED")) {
             cluster.metadataLeaderFailed(node, failure);
         }
+        if (!mayRepeat(call.outcome())) {
+            String text = subject(call.what(), call.outcome()) + " was not repeated: " + failure.message();
+            call.fail(failure.toException(text, /* retriable= */ false, call.outcome()));
+            return;
+        }
         boolean firstRedirection = failure.is("NOT_LEADER")
                 && cluster.metadataLeader()
                         .filter(l -> redirectedTo.add(l.node()))
@@ -214,6 +230,10 @@ final class MetadataRoute implements Call.Route {
         } else {
             call.retryIn(Math.max(backoff.nextNanos(), failure.retryAfterNanos()));
         }
+    }
+
+    private boolean mayRepeat(Outcome outcome) {
+        return !isOnce || outcome != Outcome.UNKNOWN;
     }
 
     /** Only the metadata leader surely knows every topic. */
@@ -229,6 +249,8 @@ final class MetadataRoute implements Call.Route {
                 .map(refusal -> " did not succeed " + within + ": " + refusal.message())
                 .orElse(": no node answered " + within);
         return outage.toException(
-                subject(what, outcome) + result + "; tried " + outage.nodesAndCauses(), denial().isEmpty(), outcome);
+                subject(what, outcome) + result + "; tried " + outage.nodesAndCauses(),
+                denial().isEmpty() && mayRepeat(outcome),
+                outcome);
     }
 }

@@ -2,12 +2,12 @@
 package io.quorate.client.internal.admin;
 
 import io.grpc.MethodDescriptor;
-import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.OffsetReset;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.queue.Queues;
 import io.quorate.v1.AlterQueueRequest;
+import io.quorate.v1.AlterQueueResponse;
 import io.quorate.v1.CreateQueueRequest;
 import io.quorate.v1.DeleteQueueRequest;
 import io.quorate.v1.DescribeQueueRequest;
@@ -52,8 +52,11 @@ public final class QueueCalls implements Queues {
                 .addAllAddTopics(addTopics)
                 .addAllRemoveTopics(removeTopics)
                 .build();
-        return info(change("change", queue, QueueServiceGrpc.getAlterQueueMethod(), request)
-                .getQueue());
+        var method = QueueServiceGrpc.getAlterQueueMethod();
+        AlterQueueResponse response = removeTopics.isEmpty()
+                ? change("change", queue, method, request)
+                : forget("change", queue, method, request);
+        return info(response.getQueue());
     }
 
     @Override
@@ -83,7 +86,7 @@ public final class QueueCalls implements Queues {
     @Override
     public SortedMap<TopicPartition, Long> reset(String queue, List<OffsetReset> resets) {
         ResetQueueRequest request = resetRequest(queue, resets).build();
-        return starts(change("reset", queue, QueueServiceGrpc.getResetQueueMethod(), request));
+        return starts(forget("reset", queue, QueueServiceGrpc.getResetQueueMethod(), request));
     }
 
     @Override
@@ -110,14 +113,7 @@ public final class QueueCalls implements Queues {
     public void delete(String queue) {
         DeleteQueueRequest request =
                 DeleteQueueRequest.newBuilder().setQueue(queue).build();
-        try {
-            change("deletion", queue, QueueServiceGrpc.getDeleteQueueMethod(), request);
-        } catch (QuorateException e) {
-            // An attempt whose answer was lost may have deleted the queue.
-            if (e.kind() != QuorateException.Kind.UNKNOWN_QUEUE || e.outcome() != QuorateException.Outcome.UNKNOWN) {
-                throw e;
-            }
-        }
+        forget("deletion", queue, QueueServiceGrpc.getDeleteQueueMethod(), request);
     }
 
     private static QueueInfo info(Queue queue) {
@@ -130,6 +126,15 @@ public final class QueueCalls implements Queues {
 
     private <Q, R> R ask(String what, String queue, MethodDescriptor<Q, R> method, Q request) {
         return cluster.loop().await(MetadataRoute.ask(cluster, what + " of queue '" + queue + "'", method, request));
+    }
+
+    /**
+     * Sends a change that forgets progress. A repetition would also forget the progress since the first attempt. That holds
+     * even for a deletion, because Kafka's consumers create their queue again.
+     */
+    private <Q, R> R forget(String what, String queue, MethodDescriptor<Q, R> method, Q request) {
+        return cluster.loop()
+                .await(MetadataRoute.changeOnce(cluster, what + " of queue '" + queue + "'", method, request));
     }
 
     private <Q, R> R change(String what, String queue, MethodDescriptor<Q, R> method, Q request) {

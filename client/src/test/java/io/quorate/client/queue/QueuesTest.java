@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.queue;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
+import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.OffsetReset;
+import io.quorate.client.fake.FakeCluster;
+import io.quorate.v1.AlterQueueRequest;
+import io.quorate.v1.AlterQueueResponse;
+import io.quorate.v1.DeleteQueueRequest;
+import io.quorate.v1.DeleteQueueResponse;
+import io.quorate.v1.QueueServiceGrpc;
+import io.quorate.v1.ResetQueueRequest;
+import io.quorate.v1.ResetQueueResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("sockets")
+@DisplayName("A change of a queue")
+@Timeout(60)
+class QueuesTest {
+    private static final Map<String, Consumer<Queues>> FORGETTING = Map.of(
+            "reset", queues -> queues.reset("mail", List.of(OffsetReset.all(Position.earliest()))),
+            "removal", queues -> queues.alter("mail", Map.of(), List.of(), List.of("jobs")),
+            "deletion", queues -> queues.delete("mail"));
+
+    /** Each fails one attempt. Further attempts succeed. */
+    private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+
+    private final FakeCluster cluster = new FakeCluster(
+            2,
+            1,
+            node -> List.of(new QueueServiceGrpc.QueueServiceImplBase() {
+                @Override
+                public void resetQueue(ResetQueueRequest request, StreamObserver<ResetQueueResponse> answers) {
+                    answer(answers, ResetQueueResponse.getDefaultInstance());
+                }
+
+                @Override
+                public void alterQueue(AlterQueueRequest request, StreamObserver<AlterQueueResponse> answers) {
+                    answer(answers, AlterQueueResponse.getDefaultInstance());
+                }
+
+                @Override
+                public void deleteQueue(DeleteQueueRequest request, StreamObserver<DeleteQueueResponse> answers) {
+                    answer(answers, DeleteQueueResponse.getDefaultInstance());
+                }
+            }));
+    private final QuorateClient client = QuorateClient.connect(cluster.uri(1));
+
+    @AfterEach
+    void close() {
+        try (cluster) {
+            client.close();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"reset", "removal", "deletion"})
+    @DisplayName("that forgets progress is repeated only if it was surely refused")
+    void forgetting(String change) {
+        failures.add(refusal("NO_LEADER"));
+        FORGETTING.get(change).accept(client.queues());
+
+        for (Throwable doubt : List.of(refusal("LEADERSHIP_LOST"), Status.UNAVAILABLE.asException())) {
+            failures.add(doubt);
+
+            QuorateException failed = assertThrows(
+                    QuorateException.class, () -> FORGETTING.get(change).accept(client.queues()));
+
+            assertEquals(QuorateException.Outcome.UNKNOWN, failed.outcome());
+            assertFalse(failed.isRetriable());
+        }
+    }
+
+    @Test
+    @DisplayName("that keeps all progress is repeated after a lost answer")
+    void keeping() {
+        failures.add(Status.UNAVAILABLE.asException());
+
+        client.queues().alter("mail", Map.of("queue.backoff.ms", "1s"), List.of("jobs"), List.of());
+
+        assertEquals(0, failures.size());
+    }
+
+    private static Throwable refusal(String reason) {
+        return FakeCluster.refusal(Status.Code.UNAVAILABLE, reason, "refused", Map.of());
+    }
+
+    private <R> void answer(StreamObserver<R> answers, R response) {
+        if (failures.isEmpty()) {
+            answers.onNext(response);
+            answers.onCompleted();
+        } else {
+            answers.onError(failures.remove());
+        }
+    }
+}
