@@ -70,17 +70,14 @@ class QueueWorkVerbTest {
     }
 
     @Test
-    @DisplayName("gets the backlog of a topic that deletes finished records, unless a reset has named that price")
+    @DisplayName("can go back to the skipped records of a topic that deletes finished ones")
     void retentionByQueue() {
         succeed("topic create kept --set retention.queues=kept");
         append("kept", "a\nb\nc\n");
 
-        assertContains(
-                "starts at its earliest record",
-                succeed("queue create kept kept --from end").err());
-        assertContains(
-                "retention.queues then deletes",
-                succeed("queue reset kept --to end --dry-run").err());
+        succeed("queue create kept kept --from end");
+        succeed("queue reset kept --to start");
+
         succeed("queue work kept -n 3 -- true");
     }
 

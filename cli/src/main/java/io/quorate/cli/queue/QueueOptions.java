@@ -142,11 +142,11 @@ final class QueueOptions {
         terminal.error("created topic " + topic + " for the dead letters");
     }
 
-    static TopicSettings settingsOf(QuorateClient client, String topic) {
+    private static TopicSettings settingsOf(QuorateClient client, String topic) {
         return new TopicSettings(client.admin().describeTopic(topic).settings(), Map.of());
     }
 
-    /** Warns of the ways in which the queue can drop a record that no worker has finished, and of a start without effect. */
+    /** Warns of the ways in which the queue can drop a record that no worker has finished. */
     static void warnOfDrops(QuorateClient client, Terminal terminal, QueueInfo queue, List<String> newTopics) {
         Map<String, String> settings = QueueOutput.allSettings(queue);
         String limit = settings.getOrDefault(QueueSetting.DELIVERY_LIMIT.name(), "0");
@@ -157,14 +157,7 @@ final class QueueOptions {
                     + "; --dead-letters TOPIC keeps it");
         }
         for (String topic : newTopics) {
-            TopicSettings ofTopic = settingsOf(client, topic);
-            if (ofTopic.retentionQueues().contains(queue.name())
-                    && !QueueSetting.EARLIEST.equals(settings.get(QueueSetting.START.name()))) {
-                terminal.error(
-                        "warning: " + topic + " names the queue in retention.queues, which deletes skipped records,"
-                                + " so the queue starts at its earliest record");
-            }
-            if (ofTopic.isCompacted()) {
+            if (settingsOf(client, topic).isCompacted()) {
                 terminal.error("warning: " + topic
                         + " is compacted, so a record that a newer one replaces may never be delivered");
             }

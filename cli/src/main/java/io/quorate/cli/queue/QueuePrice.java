@@ -7,10 +7,8 @@ import io.quorate.client.consumer.TopicPartition;
 import io.quorate.v1.GetQueueStatusResponse;
 import io.quorate.v1.QueuePartitionStatus;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 
 /** Says which work a queue loses by a change. A partition that has not reported never counts as empty. */
 record QueuePrice(GetQueueStatusResponse status) {
@@ -41,26 +39,7 @@ record QueuePrice(GetQueueStatusResponse status) {
                 + (isCounted ? "" : "; it may be many more, since some partitions could not be counted"));
     }
 
-    /** @param deletesSkipped whether a topic names the queue in {@code retention.queues} */
-    List<String> ofReset(Map<TopicPartition, Long> starts, Predicate<String> deletesSkipped) {
-        // A partition that is silent, or joins with this reset, may have unfinished records from 0 on.
-        Map<TopicPartition, Long> finished = new HashMap<>();
-        status.getPartitionsList().stream()
-                .filter(QueuePartitionStatus::hasCounts)
-                .forEach(at -> finished.put(
-                        new TopicPartition(at.getTopic(), at.getPartition()), at.getFirstUnfinishedOffset()));
-        List<String> sentences = new ArrayList<>(ofMoving(starts));
-        starts.entrySet().stream()
-                .filter(start -> start.getValue() > finished.getOrDefault(start.getKey(), 0L))
-                .map(start -> start.getKey().topic())
-                .distinct()
-                .filter(deletesSkipped)
-                .forEach(topic -> sentences.add("retention.queues then deletes the skipped records of " + topic
-                        + ", for good and for all readers"));
-        return sentences;
-    }
-
-    private List<String> ofMoving(Map<TopicPartition, Long> starts) {
+    List<String> ofReset(Map<TopicPartition, Long> starts) {
         long skipped = 0;
         long repeated = 0;
         long running = 0;

@@ -55,10 +55,7 @@ final class QueueResetVerb extends AbstractQueueVerb {
             List<OffsetReset> resets = wanted.resets(client);
             requireOwnTopics(client.queues().describe(name).topics(), resets);
             Map<TopicPartition, Long> planned = client.queues().previewReset(name, resets);
-            List<String> price = new QueuePrice(status())
-                    .ofReset(planned, topic -> QueueOptions.settingsOf(client, topic)
-                            .retentionQueues()
-                            .contains(name));
+            List<String> price = new QueuePrice(status()).ofReset(planned);
             if (dryRun) {
                 price.forEach(terminal()::error);
                 terminal().error("dry run: nothing was changed");

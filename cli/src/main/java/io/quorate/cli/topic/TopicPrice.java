@@ -161,7 +161,7 @@ final class TopicPrice {
         }
         Map<Integer, TailInfo> tails = tails();
         return Optional.of("retention.queues deletes those of the " + count(records(tails), "record") + " of "
-                + topic.name() + " that are finished or skipped by " + String.join(" and ", after)
+                + topic.name() + " that are finished by " + String.join(" and ", after)
                 + ", for good and for all readers" + notCounted(tails.keySet()) + holes());
     }
 

@@ -48,17 +48,7 @@ class QueuePriceTest {
     void reset(int partition, long start, String effect) {
         assertEquals(
                 List.of("this makes mail " + effect),
-                new QueuePrice(status).ofReset(Map.of(new TopicPartition("jobs", partition), start), topic -> false));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"jobs, 0, 10, false", "jobs, 0, 11, true", "jobs, 1, 5, true", "new, 0, 0, false", "new, 0, 5, true"})
-    @DisplayName("says that retention.queues deletes what a reset skips, also in a silent partition and in a new topic")
-    void resetDeletes(String topic, int partition, long start, boolean deletes) {
-        List<String> price =
-                new QueuePrice(status).ofReset(Map.of(new TopicPartition(topic, partition), start), topic::equals);
-
-        assertEquals(deletes, price.toString().contains("deletes the skipped records of " + topic), price::toString);
+                new QueuePrice(status).ofReset(Map.of(new TopicPartition("jobs", partition), start)));
     }
 
     @Test

@@ -94,7 +94,7 @@ export async function priceOfRetention({name: topic, partitions}, {ms, bytes}) {
 /** @param {Api['Topic']} topic @param {string[]} queues */
 export async function priceOfQueues({name, partitions}, queues) {
   const logs = await logsOf(name);
-  return notice('warn', `This deletes those of the ${plural(recordsOf(logs), 'record')} that are finished or skipped by ${queues.join(' and ')}, for good and for all readers.${
+  return notice('warn', `This deletes those of the ${plural(recordsOf(logs), 'record')} that are finished by ${queues.join(' and ')}, for good and for all readers.${
     notCounted(partitions.length - logs.length)}`);
 }
 

@@ -33,7 +33,7 @@ public record QueueSetting<T>(String name, SettingType<T> type, T orElse, T kafk
                     Function.identity()),
             EARLIEST,
             LATEST,
-            "Where the queue starts in a topic that joins it. If the topic names the queue in retention.queues, it always starts at the earliest record. A partition that is added later starts at 0.");
+            "Where the queue starts in a topic that joins it. If the topic names the queue in retention.queues, the default is always earliest. A partition that is added later starts at 0.");
     public static final QueueSetting<Long> LOCK_MS = row(
             "share.record.lock.duration.ms",
             SettingType.millisBetween(100, HOUR_MILLIS),

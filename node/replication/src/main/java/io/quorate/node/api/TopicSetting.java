@@ -209,7 +209,7 @@ public record TopicSetting<T>(
             "",
             Right.DELETE,
             Feature.QUEUES,
-            "Records may be deleted once all these queues have finished them. A queue that does not read the topic has finished nothing.");
+            "Records may be deleted once all these queues have finished them. A queue that does not read the topic has finished nothing. Nor has one that starts after a partition's first record.");
 
     public static final TopicSetting<Boolean> TAKES_DEAD_LETTERS = row(
             "errors.deadletterqueue.group.enable",

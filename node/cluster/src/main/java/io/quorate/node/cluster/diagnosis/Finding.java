@@ -144,6 +144,8 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         RETENTION_NEAR,
         /** Retention or a trim has deleted such records. */
         RECORDS_LOST,
+        /** Records before a queue's start hold up {@code retention.queues}. */
+        SKIPPED_RECORDS_KEPT,
         /** The node has no {@code kafka.listen}. */
         KAFKA_PORT_CLOSED,
         KAFKA_ADDRESS_UNREACHABLE,

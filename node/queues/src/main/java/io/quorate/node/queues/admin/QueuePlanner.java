@@ -124,12 +124,14 @@ record QueuePlanner(MetadataStateMachine registry, ConsumerGroups groups, Cluste
                 .toList();
     }
 
-    /** {@code retention.queues} deletes the records that its queues skip, so only a reset may skip any. */
+    /** A topic that names the queue in {@code retention.queues} waits for it to finish all records, which Kafka's default would skip. */
     private Target startOf(String queue, String topic, OptionalInt partition, QueueSettings settings) {
-        boolean deletesSkipped = registry.topic(topic)
+        boolean isAwaited = registry.topic(topic)
                 .filter(found -> found.settings().retentionQueues().contains(queue))
                 .isPresent();
-        String start = deletesSkipped ? QueueSetting.EARLIEST : settings.get(QueueSetting.START);
+        String start = isAwaited && !settings.given().containsKey(QueueSetting.START.name())
+                ? QueueSetting.EARLIEST
+                : settings.get(QueueSetting.START);
         return switch (start) {
             case QueueSetting.EARLIEST -> new Target(topic, partition, To.START, 0);
             case QueueSetting.LATEST -> new Target(topic, partition, To.END, 0);

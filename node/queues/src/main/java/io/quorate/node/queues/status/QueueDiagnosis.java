@@ -133,6 +133,7 @@ final class QueueDiagnosis {
         addDeadRecords();
         addRoom();
         addHeldRecords();
+        addSkippedRecords();
         addWorkers();
         String name = measured.queue().name();
         return new Explanation(name, "queue " + quoted(name) + " " + state(), findings.worstFirst(), List.of());
@@ -208,6 +209,21 @@ final class QueueDiagnosis {
                         "add workers, or raise the retention, which `quorate topic describe "
                                 + ShellWords.name(some.worst().getTopic())
                                 + "` shows; it also deletes delayed records"));
+    }
+
+    private void addSkippedRecords() {
+        select(at -> at.getSkippedUntil() > 0, QueuePartitionStatus::getFirstUnfinishedOffset)
+                .ifPresent(some -> {
+                    String start =
+                            nameOf(some.worst()) + "@" + some.reports().get(0).getSkippedUntil();
+                    add(
+                            Cause.SKIPPED_RECORDS_KEPT,
+                            Severity.WARNING,
+                            "retention.queues deletes nothing in " + some.names()
+                                    + ", because the queue has skipped the records before its start",
+                            "reset the queue to the first record, or `quorate topic trim " + ShellWords.name(start)
+                                    + "` deletes those of one partition, for good");
+                });
     }
 
     private void addDeadRecords() {

@@ -147,8 +147,7 @@ public final class QueueReporter implements ReportingService {
 
     private void addSamples(long groupId, String name, List<Sample> samples) {
         List<QueueFigures> led = node.reports().queues(groupId);
-        Optional<TopicState> topic =
-                node.registry().nameOf(groupId).flatMap(at -> node.registry().topic(at.topic()));
+        Optional<TopicState> topic = topicOf(groupId);
         if (led.isEmpty() || topic.isEmpty()) {
             return;
         }
@@ -192,7 +191,16 @@ public final class QueueReporter implements ReportingService {
                 .filter(bound ->
                         figures.rows() >= QueueDiagnosis.NEAR * (figures.room() + Math.max(0, bound.freeRows())))
                 .ifPresent(bound -> report.setRoomLimit(bound.advice().get()));
+        node.reports()
+                .skippedUntil(sample.groupId(), figures.queue(), figures.epoch())
+                .filter(start -> topicOf(sample.groupId()).stream()
+                        .anyMatch(topic -> topic.settings().retentionQueues().contains(figures.queue())))
+                .ifPresent(report::setSkippedUntil);
         return new Led(figures.queue(), report.build());
+    }
+
+    private Optional<TopicState> topicOf(long groupId) {
+        return node.registry().nameOf(groupId).flatMap(at -> node.registry().topic(at.topic()));
     }
 
     /** Returns 0 without a record, and nothing if its time was not found. */

@@ -219,12 +219,16 @@ final class LedQueues {
                         && segment.nextOffset() <= offset);
     }
 
-    /** Only committed progress counts, because a trim can overtake this leader's changes. A missing queue keeps everything. */
+    /**
+     * Only committed progress counts, because a trim can overtake this leader's changes. A missing queue keeps everything. So
+     * does one that starts after the log's first record, because no worker may have seen the records before its start.
+     */
     private long finishedOffset(String name) {
         return term.node().registry().queuesOf(term.partition().name()).stream()
                 .filter(copy -> copy.queue().equals(name))
                 .findAny()
                 .flatMap(copy -> table.find(name, copy.epoch()))
+                .filter(progress -> progress.copy().startOffset() <= term.log().startOffset())
                 .map(QueueTable.Progress::firstUnfinished)
                 .orElse(0L);
     }

@@ -134,6 +134,17 @@ public final class ReplicaReports {
                 : List.of();
     }
 
+    /** The committed start of a queue. Empty unless the replica runs, and has records before it. */
+    public Optional<Long> skippedUntil(long groupId, String queue, long epoch) {
+        return running(groupId).orElse(null) instanceof HostedPartition hosted
+                ? hosted.partition()
+                        .queues()
+                        .find(queue, epoch)
+                        .map(progress -> progress.copy().startOffset())
+                        .filter(start -> start > hosted.partition().log().startOffset())
+                : Optional.empty();
+    }
+
     /** Empty unless the replica is open. */
     public Optional<HeldBase> base(long groupId) {
         return open(groupId).map(hosted -> hosted.replica().base());

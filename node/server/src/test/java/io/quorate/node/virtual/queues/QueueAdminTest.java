@@ -77,7 +77,7 @@ class QueueAdminTest {
     }
 
     @Test
-    @DisplayName("skips no record of a topic whose retention.queues names it, however the topic joins")
+    @DisplayName("skips no record of a topic whose retention.queues names it, unless it is given a start")
     void startsOfNamedQueues() {
         cluster.alter("jobs", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_QUEUES, "mail,aged,wider"), 0)
                 .value();
@@ -93,7 +93,8 @@ class QueueAdminTest {
         subscribe(unnamed, "jobs");
 
         assertEquals(List.of(), unnamed.drain());
-        for (WorkedQueue named : List.of(queue, aged, wider)) {
+        assertEquals(List.of(), aged.drain());
+        for (WorkedQueue named : List.of(queue, wider)) {
             assertEquals(List.of(0L, 1L, 2L), named.drain(), named.name());
         }
     }

@@ -3,6 +3,7 @@ package io.quorate.node.virtual.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.quorate.node.api.TopicPartition;
@@ -11,6 +12,8 @@ import io.quorate.node.cluster.inspection.Page;
 import io.quorate.node.cluster.inspection.Visibility;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.groups.api.GroupOffsets.Target;
+import io.quorate.node.groups.api.GroupOffsets.To;
 import io.quorate.node.queues.admin.QueueLimits;
 import io.quorate.node.queues.api.QueueAdminApi;
 import io.quorate.node.queues.rpc.QueuesPlugin;
@@ -21,6 +24,7 @@ import io.quorate.node.replication.queue.LockRequest;
 import io.quorate.node.replication.queue.Settlement.Action;
 import io.quorate.node.virtual.InspectedCluster;
 import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.WorkedQueue;
 import io.quorate.v1.ExplainResponse;
 import io.quorate.v1.Finding;
 import io.quorate.v1.GetQueueStatusResponse;
@@ -33,9 +37,12 @@ import io.quorate.v1.QueueSummary;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The status of a queue")
 class QueueStatusTest {
@@ -183,6 +190,34 @@ class QueueStatusTest {
         assertEquals(List.of("retention-near"), causes(), () -> status(ALL).toString());
 
         settle(lock(2), Action.ACCEPT);
+        assertEquals(List.of(), causes());
+    }
+
+    @ParameterizedTest(name = "by a reset: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("says that retention.queues keeps skipped records, until a trim deletes them")
+    void skippedRecords(boolean byReset) {
+        append(3);
+        create(Map.of("share.auto.offset.reset", byReset ? "earliest" : "latest"), "jobs");
+        assertEquals(List.of(), causes());
+        set("jobs", "retention.queues", "mail");
+        if (byReset) {
+            new WorkedQueue(cluster, "mail", jobs)
+                    .reset(new Target("", OptionalInt.empty(), To.END, 0))
+                    .value();
+        }
+        append(2);
+        settle(lock(2), Action.ACCEPT);
+        cluster.run(3_000);
+
+        assertEquals(0, VirtualCluster.marks(cluster.leader(jobs), jobs).lowWatermark());
+        assertEquals(List.of("skipped-records-kept"), causes());
+        assertTrue(explain("mail").toString().contains("quorate topic trim jobs/0@3"));
+
+        cluster.trim(jobs, 3).value();
+        cluster.run(3_000);
+
+        assertEquals(5, VirtualCluster.marks(cluster.leader(jobs), jobs).lowWatermark());
         assertEquals(List.of(), causes());
     }
 
