@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The arguments of a verb that resets a group or a queue. No argument means all its topics. */
 public record ResetTargets(List<PartitionTarget> named, Optional<Position> common) {
-    public static ResetTargets parse(List<String> arguments, @Nullable String to, Terminal terminal) {
+    static ResetTargets parse(List<String> arguments, @Nullable String to, Terminal terminal) {
         List<PartitionTarget> named =
                 arguments.stream().map(PartitionTarget::parse).toList();
         return new ResetTargets(named, commonPosition(named, to, terminal));

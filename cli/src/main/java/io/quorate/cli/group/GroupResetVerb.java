@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.data.ResetOptions;
 import io.quorate.cli.data.ResetTargets;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TableOutput;
@@ -18,10 +19,8 @@ import io.quorate.client.consumer.TopicPartition;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -40,14 +39,8 @@ final class GroupResetVerb extends ClientVerb {
             description = "Default: every topic for which the group has offsets.")
     private List<String> targets = List.of();
 
-    @Option(
-            names = "--to",
-            paramLabel = "start|end|OFFSET|TIME|AGO",
-            description = "Where the group goes on, as in read --from.")
-    private @Nullable String to;
-
-    @Option(names = "--dry-run", description = "Only show the new offsets. The group may have members.")
-    private boolean dryRun;
+    @Mixin
+    private final ResetOptions options = new ResetOptions();
 
     @Mixin
     private final Confirmation confirmation = new Confirmation();
@@ -61,26 +54,23 @@ final class GroupResetVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        ResetTargets wanted = ResetTargets.parse(targets, to, terminal());
-        try (QuorateClient client = dryRun ? connect() : connectToDestroy()) {
+        ResetTargets wanted = options.targets(targets, terminal());
+        try (QuorateClient client = options.isDryRun() ? connect() : connectToDestroy()) {
             List<OffsetReset> resets = wanted.resets(client);
             Map<TopicPartition, Long> before = committed(client.groups());
             // A group without offsets has none to lose.
-            if (!dryRun && !before.isEmpty()) {
+            if (!options.isDryRun() && !before.isEmpty()) {
                 confirmation.require(
                         terminal(),
                         GroupPrice.ofReset(name, before, client.groups().previewReset(name, resets)));
             }
             print(
                     before,
-                    dryRun
+                    options.isDryRun()
                             ? client.groups().previewReset(name, resets)
                             : client.groups().reset(name, resets));
         }
-        if (dryRun) {
-            terminal().flush();
-            terminal().error("dry run: nothing was changed");
-        }
+        options.noteDryRun(terminal());
         return ExitCode.OK;
     }
 
@@ -102,8 +92,8 @@ final class GroupResetVerb extends ClientVerb {
     private void print(Map<TopicPartition, Long> before, List<GroupPosition> after) {
         if (output.isJson()) {
             terminal()
-                    .println(Json.write(
-                            Json.object("name", name, "dryRun", dryRun, "partitions", GroupJson.reset(before, after))));
+                    .println(Json.write(Json.object(
+                            "name", name, "dryRun", options.isDryRun(), "partitions", GroupJson.reset(before, after))));
         } else {
             output.format(terminal()).print(terminal(), GroupTables.reset(before, after));
         }

@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.data.ResetOptions;
 import io.quorate.cli.data.ResetTargets;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
@@ -14,10 +15,8 @@ import io.quorate.client.consumer.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -32,14 +31,8 @@ final class QueueResetVerb extends AbstractQueueVerb {
             description = "Default: all topics of the queue.")
     private List<String> targets = List.of();
 
-    @Option(
-            names = "--to",
-            paramLabel = "start|end|OFFSET|TIME|AGO",
-            description = "Where the queue goes on, as in read --from.")
-    private @Nullable String to;
-
-    @Option(names = "--dry-run", description = "Only show the new offsets, and their effect.")
-    private boolean dryRun;
+    @Mixin
+    private final ResetOptions options = new ResetOptions();
 
     @Mixin
     private final Confirmation confirmation = new Confirmation();
@@ -50,16 +43,16 @@ final class QueueResetVerb extends AbstractQueueVerb {
 
     @Override
     public Integer call() {
-        ResetTargets wanted = ResetTargets.parse(targets, to, terminal());
-        try (QuorateClient client = dryRun ? connect() : connectToDestroy()) {
+        ResetTargets wanted = options.targets(targets, terminal());
+        try (QuorateClient client = options.isDryRun() ? connect() : connectToDestroy()) {
             List<OffsetReset> resets = wanted.resets(client);
             requireOwnTopics(client.queues().describe(name).topics(), resets);
             Map<TopicPartition, Long> planned = client.queues().previewReset(name, resets);
             List<String> price = new QueuePrice(status()).ofReset(planned);
-            if (dryRun) {
+            if (options.isDryRun()) {
                 price.forEach(terminal()::error);
-                terminal().error("dry run: nothing was changed");
                 print(planned);
+                options.noteDryRun(terminal());
             } else {
                 confirmation.require(terminal(), price);
                 print(client.queues().reset(name, resets));
@@ -87,6 +80,6 @@ final class QueueResetVerb extends AbstractQueueVerb {
             table.row(at.topic() + "/" + at.partition(), offset);
             rows.add(Json.object("topic", at.topic(), "partition", at.partition(), "offset", offset));
         });
-        output.print(terminal(), table, Json.object("name", name, "dryRun", dryRun, "partitions", rows));
+        output.print(terminal(), table, Json.object("name", name, "dryRun", options.isDryRun(), "partitions", rows));
     }
 }
