@@ -173,6 +173,7 @@ class QueueWorkVerbTest {
         for (String verb : List.of("queue work anew --until-idle 1ms -- true", "queue describe anew")) {
             assertContains("has no topics", succeed(verb).err());
         }
+        assertContains("no topics", succeed("queue list --prefix anew").out());
         assertContains(
                 "queue alter anew --add-topic TOPIC",
                 succeed("explain --queue anew").out());

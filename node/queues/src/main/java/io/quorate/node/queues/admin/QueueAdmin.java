@@ -55,7 +55,7 @@ public final class QueueAdmin implements NodeService, QueueAdminApi {
         planner = new QueuePlanner(
                 node.registry(), node.services().find(ConsumerGroups.class).orElseThrow(), node.time());
         registry = new RegistryQuestions(node);
-        copies = new QueueCopies(node, limits, registry);
+        copies = new QueueCopies(node, limits, registry::propose);
         node.factory().findQueuesIn(copies);
     }
 

@@ -2,6 +2,7 @@
 package io.quorate.node.queues.admin;
 
 import io.quorate.node.api.QueueSettings;
+import io.quorate.node.api.Result;
 import io.quorate.node.cluster.queue.QueueCatalog;
 import io.quorate.node.cluster.queue.QueueChange;
 import io.quorate.node.cluster.queue.QueueDefinition;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** Shows the registry's queues to the partitions on this node, and passes their wishes for room on. Event loop only. */
 final class QueueCopies implements QueueRegistry {
@@ -32,6 +34,11 @@ final class QueueCopies implements QueueRegistry {
     /** While no room is free, thousands of leaders repeat their wishes, and each look at the room goes through all pairs. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    /** See {@link RegistryQuestions#propose}. */
+    interface Proposer {
+        void propose(QueueChange change, Consumer<Result<Optional<QueueDefinition>>> answer);
+    }
+
     private record Asker(GroupName partition, String queue) {}
 
     private record Asked(QueueCopy known, int rows) {}
@@ -39,7 +46,7 @@ final class QueueCopies implements QueueRegistry {
     private final NodeContext node;
     private final QueueCatalog queues;
     private final QueueLimits limits;
-    private final RegistryQuestions registry;
+    private final Proposer registry;
     /** By name: the queues as the partitions were last told of them. */
     private Map<String, QueueDefinition> followed = Map.of();
 
@@ -49,7 +56,7 @@ final class QueueCopies implements QueueRegistry {
 
     private boolean isAsking;
 
-    QueueCopies(NodeContext node, QueueLimits limits, RegistryQuestions registry) {
+    QueueCopies(NodeContext node, QueueLimits limits, Proposer registry) {
         this.node = node;
         this.queues = node.registry().queues();
         this.limits = limits;
