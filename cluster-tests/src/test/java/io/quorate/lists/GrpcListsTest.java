@@ -107,15 +107,15 @@ class GrpcListsTest {
             row("Receive settle." + list, 2_000, "queue: 'workers' wait_ms: 0");
             row("Settle settle." + list, 2_000, "queue: 'workers'");
         }
-        row("CreateQueue topics", 10_000, "queue: 'new'");
+        row("CreateQueue topics", 5_000, "queue: 'new'");
         row(
                 "CreateQueue settings",
                 100,
                 "queue: 'other' topics: 'orders' settings { key: 'queue.order' value: 'key' }");
         row("AlterQueue settings", 100, "queue: 'workers' settings { key: 'queue.backoff.ms' value: '10' }");
-        row("AlterQueue add_topics", 10_000, "queue: 'workers' add_topics: 'orders'");
-        row("AlterQueue remove_topics", 10_000, "queue: 'workers'");
-        row("ResetQueue targets", 10_000, "queue: 'workers' targets { topic: 'orders' start: true }");
+        row("AlterQueue add_topics", 5_000, "queue: 'workers' add_topics: 'orders'");
+        row("AlterQueue remove_topics", 5_000, "queue: 'workers'");
+        row("ResetQueue targets", 5_000, "queue: 'workers' targets { topic: 'orders' start: true }");
         row("CreateTopic settings", 100, "topic: 'new' settings { key: 'retention.ms' value: '1000' }");
         row("CreateTopic assignments", 1_000, "topic: 'new' assignments { node_ids: 1 }");
         row("CreateTopic assignments.node_ids", 9, "topic: 'new' assignments { node_ids: 1 }");

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests promise P9 for queues, on one process with the default sizes of memory. Each of 100 topics has one partition and 100
+ * Tests promise P9 for queues, on one process with the default sizes of memory. Each of 50 topics has one partition and 100
  * ordered queues with long names. The queues of the first topic take all extra rows, and workers lock the records of all rows.
  */
 @DisplayName("A node at all limits of queues at once")
@@ -55,24 +55,24 @@ import org.junit.jupiter.api.io.TempDir;
         disabledReason = "takes long; -Dqueues.trial=true runs it")
 @Timeout(1_200)
 class QueueLimitsTrialTest {
-    private static final int TOPICS = 100;
+    private static final int TOPICS = 50;
     private static final int QUEUES_PER_TOPIC = 100;
     private static final int QUEUES = TOPICS * QUEUES_PER_TOPIC;
     private static final int BASE_ROWS = 32;
-    private static final int ROWS = QUEUES * BASE_ROWS + 250_000;
+    private static final int ROWS = QUEUES * BASE_ROWS + 150_000;
     private static final int LOCKS_PER_PAIR = 4_000;
-    private static final int SHARE_LOCKS = 200_000;
+    private static final int SHARE_LOCKS = 100_000;
     private static final int WAITING_CALLS = 4_000;
 
     /** The last topics also get large batches, which together are several times the cache. */
     private static final int LARGE_TOPICS = 20;
 
     private static final int STALLED_WORKERS = 400;
-    private static final int WRITERS = 8;
+    private static final int WRITERS = 100;
 
     // The figures of docs/reference/limits.md and docs/guides/operations.md.
-    private static final long STATE_HEAP_MIB = 210;
-    private static final long PEAK_HEAP_MIB = 350;
+    private static final long STATE_HEAP_MIB = 130;
+    private static final long PEAK_HEAP_MIB = 330;
     private static final long RESIDENT_MIB = 960;
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
@@ -151,11 +151,11 @@ class QueueLimitsTrialTest {
 
     private void createQueues() throws Exception {
         inParallel(0, QUEUES, this::createQueue);
-        assertRefused("10001 queues, the limit is 10000; delete some", () -> client.queues()
+        assertRefused("5001 queues, the limit is 5000; delete some", () -> client.queues()
                 .create("more", "orders"));
         assertRefused("101 queues, the limit is 100; delete one", () -> addTopic(topic(1)));
         assertRefused(
-                "10001 pairs of a queue and a partition, the limit is 10000; delete queues", () -> addTopic("orders"));
+                "5001 pairs of a queue and a partition, the limit is 5000; delete queues", () -> addTopic("orders"));
         measure("with all queues and pairs", STATE_HEAP_MIB);
     }
 
@@ -202,7 +202,7 @@ class QueueLimitsTrialTest {
         assertEquals(0, receive(request(QUEUES_PER_TOPIC).setWaitMs(0)).getRecordsCount(), "records without room");
         await("explain names the limit of rows", () -> cluster.quorate("explain", "--queue", queue(QUEUES_PER_TOPIC))
                 .output()
-                .contains("may have 250000 extra rows; raise queues.max_rows"));
+                .contains("may have 150000 extra rows; raise queues.max_rows"));
     }
 
     private void overload(NumberedLoad orders) throws Exception {
@@ -217,7 +217,7 @@ class QueueLimitsTrialTest {
                         topic % 2 == 0 ? Compression.NONE : Compression.ZSTD);
             }
             for (int queue = 0; queue < WAITING_CALLS - STALLED_WORKERS; queue++) {
-                waiting.add(request(QUEUES_PER_TOPIC + queue).build());
+                waiting.add(idleRequest(queue));
             }
             for (int i = 0; i < STALLED_WORKERS; i++) {
                 stalled.add(acceptAndAsk(QUEUES - 1 - i % LARGE_TOPICS * QUEUES_PER_TOPIC - i / LARGE_TOPICS)
@@ -225,14 +225,15 @@ class QueueLimitsTrialTest {
             }
             await("unread answers pile up", () -> stalled.answers() >= 100);
             for (int queue = WAITING_CALLS - STALLED_WORKERS; queue <= WAITING_CALLS; queue++) {
-                waiting.add(request(QUEUES_PER_TOPIC + queue).build());
+                waiting.add(idleRequest(queue));
             }
             await(
                     "a call is refused",
                     () -> waiting.wasRefused(
                             "4000 workers wait for records on this node, which is its limit; use another node"));
             writers.add(WRITERS, IntStream.range(0, 8).boxed().toList());
-            for (int mib : List.of(40, 80, 120)) {
+            await("the node holds all the appends that it may", () -> writers.wasRefused("[OVERLOADED]"));
+            for (int mib : List.of(100, 200, 300)) {
                 await(mib + " MiB are appended", () -> writers.acknowledgedMib() >= mib);
                 measure("at all limits", PEAK_HEAP_MIB);
             }
@@ -307,6 +308,12 @@ class QueueLimitsTrialTest {
         return request(queue).setSettle(Settlements.newBuilder().addAllAccept(receipts.get(queue)));
     }
 
+    /** Asks one of the queues that have no record to give. */
+    private static ReceiveRequest idleRequest(int number) {
+        return request(QUEUES_PER_TOPIC + number % ((TOPICS - LARGE_TOPICS - 1) * QUEUES_PER_TOPIC))
+                .build();
+    }
+
     private static ReceiveRequest.Builder request(int queue) {
         return ReceiveRequest.newBuilder().setQueue(queue(queue)).setMaxRecords(1_000);
     }
@@ -315,7 +322,7 @@ class QueueLimitsTrialTest {
         return "jobs-" + number;
     }
 
-    /** With these names, the queues have nearly all of their 2 MiB of text. */
+    /** With these names, the queues have nearly all of their 1 MiB of text. */
     private static String queue(int number) {
         return number + "-" + "q".repeat(100);
     }

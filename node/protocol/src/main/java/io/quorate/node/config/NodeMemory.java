@@ -27,6 +27,9 @@ public record NodeMemory(long totalBytes, long heapBytes, long directBytes, Stri
     /** Classes, compiled code, stacks and the collector's tables. */
     private static final long JVM_BYTES = 192 * MIB;
 
+    /** The node itself, and its queues at all limits but that of extra rows. docs/reference/limits.md has the sum. */
+    private static final long OTHER_HEAP_BYTES = 215 * MIB;
+
     /** Longer queues would only add latency. */
     private static final long MAX_INFLIGHT_BYTES = 192 * MIB;
 
@@ -82,7 +85,8 @@ public record NodeMemory(long totalBytes, long heapBytes, long directBytes, Stri
                     + named(ConfigKeys.MAX_INFLIGHT_BYTES, inflight)
                     + " do not fit into " + ByteSize.format(heapBytes) + " of heap, so a heavy load may end this node;"
                     + " lower them, or raise QUORATE_MEMORY or QUORATE_HEAP");
-        } else if (tail + inflight + (long) rows * RoomLedger.ROW_BYTES >= heapBytes) {
+        } else if (rows > RoomLedger.DEFAULT_CLUSTER_ROWS
+                && tail + inflight + OTHER_HEAP_BYTES + (long) rows * RoomLedger.ROW_BYTES >= heapBytes) {
             warnings.add(
                     ConfigKeys.QUEUE_ROWS.name() + " (" + rows + " of " + RoomLedger.ROW_BYTES
                             + " bytes) does not fit into " + ByteSize.format(heapBytes)

@@ -36,8 +36,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: each topic of a queue exists, and the queue has a pair for each of its partitions. Event loop only.
  */
 public final class QueueCatalog {
-    public static final int MAX_QUEUES = 10_000;
-    public static final int MAX_PAIRS = 10_000;
+    public static final int MAX_QUEUES = 5_000;
+
+    /** One node may lead all pairs, beside its other budgets in the smallest heap. */
+    public static final int MAX_PAIRS = 5_000;
+
     public static final int MAX_QUEUES_PER_TOPIC = 100;
     public static final int MAX_TOPICS_PER_QUEUE = 1_000;
 
@@ -45,7 +48,7 @@ public final class QueueCatalog {
     public static final String PAIRS = "pairs of a queue and a partition";
 
     /** Bounds the registry's snapshot. */
-    private static final int MAX_TEXT_BYTES = 2 << 20;
+    private static final int MAX_TEXT_BYTES = 1 << 20;
 
     private static final long RETRY_MILLIS = 20;
 

@@ -21,9 +21,9 @@ import java.util.function.Supplier;
  */
 public final class RoomLedger {
     /** One node may have all rows, beside its other budgets in the smallest heap. */
-    public static final int DEFAULT_CLUSTER_ROWS = 250_000;
-    /** The heap of a row on a leader, with its places in the indexes of an ordered queue. */
-    public static final int ROW_BYTES = 80;
+    public static final int DEFAULT_CLUSTER_ROWS = 150_000;
+    /** The heap of a locked row on a leader, with its places in the indexes of an ordered queue. */
+    public static final int ROW_BYTES = 135;
 
     /** Bounds a partition's snapshot. */
     public static final int MAX_ROWS_PER_PARTITION = 250_000;

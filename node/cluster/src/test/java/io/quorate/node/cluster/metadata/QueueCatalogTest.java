@@ -209,8 +209,8 @@ class QueueCatalogTest {
         assertEquals(200, registry.shares().holdings(0).get("shop.").amounts().get(Limit.QUEUE_ROWS));
 
         topic("wide", 1_000);
-        IntStream.range(0, 7).forEach(i -> define("q" + i, "wide"));
-        assertRefused("8002 of the 10000 pairs", apply(plan("greedy", "wide")));
+        IntStream.range(0, 3).forEach(i -> define("q" + i, "wide"));
+        assertRefused("4002 of the 5000 pairs", apply(plan("greedy", "wide")));
         define("shop.a", "wide");
     }
 
@@ -234,23 +234,23 @@ class QueueCatalogTest {
         Stream.of(many).forEach(name -> topic(name, 1));
         assertRefused("1001 topics, the limit is 1000; divide", apply(plan("more", many)));
 
-        topic("wide", 980);
+        topic("wide", 480);
         IntStream.range(0, 10).forEach(i -> define("q" + i, "wide"));
         assertRefused(
-                "10001 pairs of a queue and a partition, the limit is 10000; delete queues", apply(plan("more", "t0")));
-        assertRefused("10100 pairs", addPartition());
+                "5001 pairs of a queue and a partition, the limit is 5000; delete queues", apply(plan("more", "t0")));
+        assertRefused("5100 pairs", addPartition());
         define("q0", "jobs");
 
-        IntStream.range(100, 10_000).forEach(i -> define("q" + i));
-        assertRefused("10001 queues, the limit is 10000; delete some", apply(plan("more")));
+        IntStream.range(100, 5_000).forEach(i -> define("q" + i));
+        assertRefused("5001 queues, the limit is 5000; delete some", apply(plan("more")));
     }
 
     @Test
     @DisplayName("bounds the text of all queues, and counts each list of retention.queues as a long setting")
     void text() {
         String name = "ü".repeat(125);
-        IntStream.range(10_000, 18_224).forEach(i -> define(name + i));
-        assertRefused("the limit is 2097152; delete queues", apply(plan(name)));
+        IntStream.range(10_000, 14_112).forEach(i -> define(name + i));
+        assertRefused("the limit is 1048576; delete queues", apply(plan(name)));
 
         apply(new QueueChange.Delete(name + 10_000, plan(name + 10_000).version()));
         define(name);

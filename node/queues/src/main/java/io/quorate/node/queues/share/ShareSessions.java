@@ -23,7 +23,7 @@ final class ShareSessions {
     final NodeContext node;
 
     /** Each record takes 64 bytes. */
-    final Allowance locks = new Allowance(200_000, "records locked by share sessions");
+    final Allowance locks = new Allowance(100_000, "records locked by share sessions");
 
     private final Set<ShareSession> open = new LinkedHashSet<>();
 

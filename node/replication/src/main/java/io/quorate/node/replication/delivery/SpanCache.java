@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * oldest chunk leaves first, because queues move forward. Event loop only.
  */
 final class SpanCache {
-    static final int MAX_BYTES = 32 << 20;
+    static final int MAX_BYTES = 24 << 20;
 
     /** A record that was deleted from the log should not stay in memory. */
     private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(30);

@@ -83,7 +83,7 @@ class SpanTest {
 
         assertEquals(1, opened.size(), "the rest of the chunk is not opened");
         assertEquals(
-                SpanCache.MAX_BYTES / (3 << 20),
+                SpanCache.MAX_BYTES / opened.get(0).memoryBytes(),
                 parts.stream().filter(part -> part.at(0) != null).count());
         assertNotNull(parts.get(99).at(0));
     }
