@@ -37,6 +37,10 @@ record KafkaContender(Path libraries, boolean flushes, int basePort, List<String
                                 "transaction.state.log.replication.factor=" + NODES,
                                 "transaction.state.log.min.isr=" + Math.min(2, NODES),
                                 "offsets.topic.replication.factor=" + NODES,
+                                "share.coordinator.state.topic.replication.factor=" + NODES,
+                                "share.coordinator.state.topic.min.isr=" + Math.min(2, NODES),
+                                // All loads of queues then have one coordinator, which stays warm.
+                                "share.coordinator.state.topic.num.partitions=1",
                                 "group.initial.rebalance.delay.ms=0",
                                 "log.segment.delete.delay.ms=1000",
                                 "log.initial.task.delay.ms=1000",

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -47,12 +46,6 @@ public final class PartitionComparison {
 
     /** These run first and are not measured, so that the JVMs have compiled the code for large and for small batches. */
     private static final List<String> WARM_UPS = List.of("full:1", "full:100");
-
-    private static final int QUIET_CHECK_MILLIS = 200;
-    private static final int MAX_QUIET_CHECKS = 10;
-
-    /** The waiting nodes count as quiet below this share of one core, all together. */
-    private static final double QUIET_CORES = 0.25;
 
     private final Map<String, Contender> contenders;
     private final Duration turn;
@@ -138,7 +131,7 @@ public final class PartitionComparison {
             boolean counts = round > 0;
             for (int place = 0; place < all.size(); place++) {
                 int log = (round + place) % all.size();
-                awaitQuiet();
+                Trial.awaitQuiet(clusters);
                 all.get(log).attempt(() -> {
                     Map<String, Double> figures = Pressure.cold(
                             logs.get(log), directory, workload.partitions(), counts ? turn : turn.dividedBy(2));
@@ -175,7 +168,7 @@ public final class PartitionComparison {
         for (int round = 0; round < rounds; round++) {
             // The order rotates, because the last log of a round meets the warmest client.
             for (int place = 0; place < all.size(); place++) {
-                awaitQuiet();
+                Trial.awaitQuiet(clusters);
                 all.get((round + place) % all.size()).takeTurn();
             }
         }
@@ -183,21 +176,6 @@ public final class PartitionComparison {
             series.close();
         }
         return results;
-    }
-
-    /** Gives the last log a moment to finish its work in the background. */
-    private void awaitQuiet() throws InterruptedException {
-        for (Trial cluster : clusters) {
-            cluster.sync();
-        }
-        for (int check = 0; check < MAX_QUIET_CHECKS; check++) {
-            double before = CodecTrial.cpuSeconds(ProcessHandle.current().children());
-            TimeUnit.MILLISECONDS.sleep(QUIET_CHECK_MILLIS);
-            double used = CodecTrial.cpuSeconds(ProcessHandle.current().children()) - before;
-            if (used < QUIET_CORES * QUIET_CHECK_MILLIS / 1e3) {
-                return;
-            }
-        }
     }
 
     static List<String> rows(Workload workload, List<List<Map<String, Double>>> logs) {
@@ -337,11 +315,11 @@ public final class PartitionComparison {
                 } else if (workload.hasParts()) {
                     figures.putAll(runWithProbe(readers));
                 } else if (workload.pace() == Workload.Pace.SWEEP) {
-                    awaitQuiet();
+                    Trial.awaitQuiet(clusters);
                     ProcessorTimes before = processorTimes();
                     figures.putAll(runWithProbe(readers));
                     // The other replicas may still clean, or copy.
-                    awaitQuiet();
+                    Trial.awaitQuiet(clusters);
                     figures.putAll(perRecord(usedSince(before), Workload.RECORDS_TO_SWEEP));
                 } else {
                     run(readers, turn.dividedBy(4));

@@ -28,6 +28,12 @@ public final class Trial implements AutoCloseable {
 
     private static final Duration MEASUREMENT = Duration.ofSeconds(5);
 
+    private static final int QUIET_CHECK_MILLIS = 200;
+    private static final int MAX_QUIET_CHECKS = 10;
+
+    /** The waiting nodes count as quiet below this share of one core, all together. */
+    private static final double QUIET_CORES = 0.25;
+
     /**
      * The results of one trial.
      *
@@ -108,6 +114,21 @@ public final class Trial implements AutoCloseable {
     void sync() throws InterruptedException {
         execute(Stream.concat(Stream.of("sync", "-f"), homes().stream().map(Path::toString))
                 .toList());
+    }
+
+    /** Gives the last log a moment to finish its work in the background. */
+    public static void awaitQuiet(List<Trial> clusters) throws InterruptedException {
+        for (Trial cluster : clusters) {
+            cluster.sync();
+        }
+        for (int check = 0; check < MAX_QUIET_CHECKS; check++) {
+            double before = CodecTrial.cpuSeconds(ProcessHandle.current().children());
+            TimeUnit.MILLISECONDS.sleep(QUIET_CHECK_MILLIS);
+            double used = CodecTrial.cpuSeconds(ProcessHandle.current().children()) - before;
+            if (used < QUIET_CORES * QUIET_CHECK_MILLIS / 1e3) {
+                return;
+            }
+        }
     }
 
     Stream<ProcessHandle> processes() {

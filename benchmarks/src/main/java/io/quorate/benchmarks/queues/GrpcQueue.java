@@ -11,7 +11,9 @@ import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.CreateQueueRequest;
+import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.FailedReceipts;
 import io.quorate.v1.QueueServiceGrpc;
 import io.quorate.v1.QueueServiceGrpc.QueueServiceBlockingStub;
@@ -37,11 +39,11 @@ final class GrpcQueue implements WorkQueue {
     private final Contender.Client client;
     private final List<ManagedChannel> channels = new ArrayList<>();
 
-    GrpcQueue(QuorateContender nodes, String name) throws ExecutionException, InterruptedException {
+    GrpcQueue(QuorateContender nodes) throws ExecutionException, InterruptedException {
+        Topic topic = Topic.create(nodes);
         this.nodes = nodes;
-        this.name = name;
-        this.client = nodes.connect(name, 1);
-        client.awaitPreferredLeaders();
+        this.name = topic.name();
+        this.client = topic.client();
         var unused = connect(client.leader())
                 .createQueue(CreateQueueRequest.newBuilder()
                         .setQueue(name)
@@ -126,6 +128,18 @@ final class GrpcQueue implements WorkQueue {
                 held.clear();
             }
         };
+    }
+
+    @Override
+    public long commits() {
+        return ClusterServiceGrpc.newBlockingStub(channels.get(0))
+                .describeCluster(DescribeClusterRequest.getDefaultInstance())
+                .getLocalGroupsList()
+                .stream()
+                .filter(group -> group.getTopic().equals(name))
+                .findAny()
+                .orElseThrow()
+                .getCommitIndex();
     }
 
     @Override

@@ -20,21 +20,29 @@ import java.util.stream.IntStream;
 
 /** Measures the queues of several logs in turns. {@code tools/compare --queues} starts it, and describes the loads. */
 public final class QueueComparison {
-    private static final int WARM_ROUNDS = 5;
+    /** On two cores, the JVMs compile for half a minute under each new load, and for longer under their first. */
+    private static final Duration WARM_UP = Duration.ofSeconds(Integer.getInteger("warmSeconds", 30));
+
     private static final int SCHEDULED = 50_000;
 
     private record Cluster(String name, Nodes nodes, Trial trial) {}
 
+    private record Row(String name, Callable<Double> turn) {}
+
     private final Duration turn;
     private final String load;
-    private final String topic;
-    private final Map<String, Callable<Double>> rows = new LinkedHashMap<>();
+
+    private final List<Row> rows = new ArrayList<>();
+    /** The rows whose nodes are JVMs. */
+    private final List<Row> compiling = new ArrayList<>();
+    /** The workers of each of Quorate's clusters. */
+    private final Map<String, QueueLoad> counted = new LinkedHashMap<>();
+
     private final List<AutoCloseable> opened = new ArrayList<>();
 
     private QueueComparison(Duration turn, String load) {
         this.turn = turn;
         this.load = load;
-        this.topic = load + "-" + System.nanoTime();
     }
 
     /** The arguments are the repository, the directory, the rounds, the ms of a turn, the loads, and the logs. */
@@ -70,28 +78,61 @@ public final class QueueComparison {
 
     private void run(List<Cluster> clusters, int rounds) throws Exception {
         for (Cluster cluster : clusters) {
+            int first = rows.size();
             addRows(cluster);
-        }
-        List<List<Double>> results = new ArrayList<>();
-        for (int round = load.equals("failover") ? 0 : -WARM_ROUNDS; round < rounds; round++) {
-            List<Double> figures = new ArrayList<>();
-            for (Callable<Double> row : rows.values()) {
-                figures.add(row.call());
-            }
-            System.err.println(load + ", round " + round + ": " + figures);
-            if (round >= 0) {
-                results.add(figures);
+            if (!(cluster.nodes() instanceof NatsQueue.Servers)) {
+                compiling.addAll(rows.subList(first, rows.size()));
             }
         }
-        List<String> names = List.copyOf(rows.keySet());
-        IntStream.range(0, names.size())
-                .forEach(row -> System.out.println("| " + load + " | " + names.get(row)
-                        + " | "
-                        + Comparison.cell(results, round -> round.get(row), load.equals("idle") ? "%.2f" : "%,.0f")
-                        + " | " + Comparison.cell(results, round -> round.get(0) / round.get(row), "%.2f") + " |"));
+        if (!load.equals("failover")) {
+            warmUp();
+        }
+        List<double[]> results = new ArrayList<>();
+        for (int round = 0; round < rounds; round++) {
+            double[] figures = new double[rows.size()];
+            // The order rotates, because the last log of a round meets the warmest client.
+            for (int place = 0; place < rows.size(); place++) {
+                int row = (round + place) % rows.size();
+                Trial.awaitQuiet(clusters.stream().map(Cluster::trial).toList());
+                figures[row] = rows.get(row).turn().call();
+            }
+            System.err.println(load + ", round " + round + ": " + Arrays.toString(figures));
+            results.add(figures);
+        }
+        IntStream.range(0, rows.size())
+                .forEach(row -> print(
+                        rows.get(row).name(),
+                        Comparison.cell(results, round -> round[row], load.equals("idle") ? "%.2f" : "%,.0f"),
+                        Comparison.cell(results, round -> round[0] / round[row], "%.2f")));
+        counted.forEach((name, workers) -> print(
+                name + ", commits for each record",
+                Comparison.cell(workers.lastCommitsPerRecord(rounds), each -> each, "%.2f"),
+                ""));
         for (AutoCloseable each : opened) {
             each.close();
         }
+    }
+
+    private void warmUp() throws Exception {
+        // An idle worker makes too few calls to keep a compiler busy.
+        long end = System.nanoTime() + (load.equals("idle") ? 0 : compiling.size() * WARM_UP.toNanos());
+        while (System.nanoTime() - end < 0) {
+            warmUp(compiling);
+        }
+        warmUp(rows);
+        warmUp(rows);
+    }
+
+    private void warmUp(List<Row> some) throws Exception {
+        List<Long> figures = new ArrayList<>();
+        for (Row row : some) {
+            figures.add(Math.round(row.turn().call()));
+        }
+        System.err.println(load + ", warm-up: " + figures);
+    }
+
+    private void print(String name, String figure, String ratio) {
+        System.out.println("| " + String.join(" | ", load, name, figure, ratio) + " |");
     }
 
     private void addRows(Cluster cluster) throws Exception {
@@ -101,34 +142,37 @@ public final class QueueComparison {
             addRow(
                     cluster.name(),
                     cluster.nodes() instanceof NatsQueue.Servers nats
-                            ? new NatsQueue(nats, topic)
-                            : new ShareQueue((Contender) cluster.nodes(), topic, !load.equals("batches")));
+                            ? new NatsQueue(nats, load + "-" + System.nanoTime())
+                            : new ShareQueue((Contender) cluster.nodes(), !load.equals("batches")));
         }
     }
 
     private QueueLoad addRow(String name, WorkQueue queue) throws Exception {
         QueueLoad workers = new QueueLoad(queue, load.equals("crowd") ? 64 : 1, load.equals("batches") ? 500 : 1);
         opened.add(workers::end);
-        rows.put(name, () -> load.equals("idle") ? workers.idleMillis(turn) : workers.recordsPerSecond(turn));
+        rows.add(new Row(name, () -> load.equals("idle") ? workers.idleMillis(turn) : workers.recordsPerSecond(turn)));
         return workers;
     }
 
     /** Quorate is also compared with itself. */
     private void addOwnRows(Cluster cluster, QuorateContender quorate) throws Exception {
-        GrpcQueue queue = new GrpcQueue(quorate, topic);
+        GrpcQueue queue = new GrpcQueue(quorate);
         if (load.equals("failover")) {
             opened.add(queue::delete);
-            rows.put(cluster.name(), () -> pauseMillis(queue, cluster.trial()));
+            rows.add(new Row(cluster.name(), () -> pauseMillis(queue, cluster.trial())));
             return;
         }
         QueueLoad workers = addRow(cluster.name(), queue);
         if (load.equals("single")) {
-            rows.put(cluster.name() + ", single appends", () -> workers.writer().recordsPerSecond(1, turn));
-            GrpcQueue obstructed = new GrpcQueue(quorate, topic + "-held");
+            rows.add(new Row(
+                    cluster.name() + ", single appends", () -> workers.writer().recordsPerSecond(1, turn)));
+            GrpcQueue obstructed = new GrpcQueue(quorate);
             obstructed.obstruct(SCHEDULED);
             addRow(cluster.name() + ", one held and 50,000 scheduled", obstructed);
         } else if (load.equals("batches")) {
-            rows.put(cluster.name() + ", plain reads", () -> readsPerSecond(queue));
+            rows.add(new Row(cluster.name() + ", plain reads", () -> readsPerSecond(queue)));
+        } else if (load.equals("crowd")) {
+            counted.put(cluster.name(), workers);
         }
     }
 

@@ -23,6 +23,7 @@ final class QueueLoad {
     private final Load writer;
     private final AtomicLong received = new AtomicLong();
     private final int recordsPerCall;
+    private final List<Double> commitsPerRecord = new ArrayList<>();
     private double lastRate;
 
     QueueLoad(WorkQueue queue, int workerCount, int recordsPerCall) throws Exception {
@@ -50,6 +51,7 @@ final class QueueLoad {
             writer.fillTo(writer.appended() + IN_FLIGHT);
         }
         long end = writer.appended() - reserve;
+        long commits = queue.commits();
         long start = System.nanoTime();
         List<Callable<Long>> tasks = new ArrayList<>();
         workers.forEach(worker -> tasks.add(() -> {
@@ -64,7 +66,12 @@ final class QueueLoad {
             nanos = Math.max(nanos, task.get());
         }
         lastRate = (received.get() - before) * 1e9 / nanos;
+        commitsPerRecord.add((double) (queue.commits() - commits) / (received.get() - before));
         return lastRate;
+    }
+
+    List<Double> lastCommitsPerRecord(int turns) {
+        return commitsPerRecord.subList(commitsPerRecord.size() - turns, commitsPerRecord.size());
     }
 
     /** Returns the median time from the start of an append until a waiting worker has the record. */

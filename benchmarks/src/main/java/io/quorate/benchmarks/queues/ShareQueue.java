@@ -28,10 +28,11 @@ final class ShareQueue implements WorkQueue {
     private volatile @Nullable Exception failure;
 
     /** @param hasSmallBatches Kafka sends a whole batch for each record, so large ones would put it at a disadvantage */
-    ShareQueue(Contender nodes, String name, boolean hasSmallBatches) throws ExecutionException, InterruptedException {
+    ShareQueue(Contender nodes, boolean hasSmallBatches) throws ExecutionException, InterruptedException {
+        Topic topic = Topic.create(nodes);
         this.nodes = nodes;
-        this.name = name;
-        this.client = (KafkaClient) nodes.connect(name, 1);
+        this.name = topic.name();
+        this.client = (KafkaClient) topic.client();
         this.writer = hasSmallBatches ? client.startWithoutKeys(Map.of("linger.ms", 0)) : client;
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", nodes.bootstrap()))) {
             // The client has appended a record that is not part of the load.

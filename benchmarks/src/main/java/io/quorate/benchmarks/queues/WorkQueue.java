@@ -21,5 +21,10 @@ interface WorkQueue extends Contender.Writer {
     /** The worker ends with the queue. */
     Worker worker(int recordsPerCall) throws Exception;
 
+    /** The committed entries of the partition's log so far; 0 if the log does not tell. */
+    default long commits() throws Exception {
+        return 0;
+    }
+
     void delete() throws Exception;
 }
