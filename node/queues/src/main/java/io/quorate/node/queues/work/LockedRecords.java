@@ -47,6 +47,7 @@ record LockedRecords(List<QueueRecord> records, long sizeBytes, long lockMillis)
         List<QueueRecord> records = new ArrayList<>();
         long sizeBytes = 0;
         int range = 0;
+        String receipts = Receipt.prefix(partition.groupId(), locked.getEpoch(), locked.getLock());
         try {
             for (WorkAnswer.Batch batch : locked.getBatchesList()) {
                 RecordCursor cursor = stored(batch).open().cursor();
@@ -55,9 +56,7 @@ record LockedRecords(List<QueueRecord> records, long sizeBytes, long lockMillis)
                         range++;
                     }
                     QueueRecord record = recordAt(cursor)
-                            .setReceipt(new Receipt(
-                                            partition.groupId(), cursor.offset(), locked.getEpoch(), locked.getLock())
-                                    .text())
+                            .setReceipt(receipts + cursor.offset())
                             .setDeliveries(locked.getRanges(range).getDeliveries())
                             .setTopic(partition.topic())
                             .setPartition(partition.partition())

@@ -10,25 +10,51 @@ public record Receipt(long groupId, long offset, long epoch, long lock) {
 
     /** The text needs no quotes in a shell, and no escapes in JSON. */
     public String text() {
-        return groupId + "." + offset + "." + epoch + "." + lock;
+        return prefix(groupId, epoch, lock) + offset;
+    }
+
+    /** All receipts of one lock begin with this text, and end with their offset. */
+    static String prefix(long groupId, long epoch, long lock) {
+        return groupId + "." + epoch + "." + lock + ".";
     }
 
     /** Empty unless {@link #text} gives exactly this text. */
     public static Optional<Receipt> parse(String text) {
-        if (text.length() > MAX_LENGTH) {
-            return Optional.empty();
-        }
-        try {
-            long[] numbers = Arrays.stream(text.split("\\.", -1))
-                    .mapToLong(Long::parseLong)
-                    .toArray();
-            if (numbers.length != 4 || numbers[1] < 0 || numbers[1] == Long.MAX_VALUE) {
+        return new Parser().parse(text);
+    }
+
+    /** Reads the prefix once for a run of receipts that share it. */
+    static final class Parser {
+        private String prefix = "";
+        private long[] numbers = {};
+
+        Optional<Receipt> parse(String text) {
+            if (text.length() > MAX_LENGTH) {
                 return Optional.empty();
             }
-            return Optional.of(new Receipt(numbers[0], numbers[1], numbers[2], numbers[3]))
-                    .filter(receipt -> receipt.text().equals(text));
-        } catch (NumberFormatException malformed) {
-            return Optional.empty();
+            try {
+                int offsetAt = text.lastIndexOf('.') + 1;
+                if (offsetAt != prefix.length() || !text.startsWith(prefix)) {
+                    numbers = Arrays.stream(text.split("\\.", -1))
+                            .mapToLong(Parser::number)
+                            .toArray();
+                    prefix = text.substring(0, offsetAt);
+                }
+                long offset = number(text.substring(offsetAt));
+                return numbers.length != 4 || offset < 0 || offset == Long.MAX_VALUE
+                        ? Optional.empty()
+                        : Optional.of(new Receipt(numbers[0], offset, numbers[1], numbers[2]));
+            } catch (NumberFormatException malformed) {
+                return Optional.empty();
+            }
+        }
+
+        private static long number(String digits) {
+            long number = Long.parseLong(digits);
+            if (!Long.toString(number).equals(digits)) {
+                throw new NumberFormatException(digits);
+            }
+            return number;
         }
     }
 }

@@ -63,10 +63,11 @@ record ReceiptRouter(NodeContext node, WorkQuestions leaders, Attempts attempts)
                 .setCause(cut(given.getCause()))
                 .build();
         Map<Long, WorkQuestion.Settle.Builder> partitions = new TreeMap<>();
+        Receipt.Parser parser = new Receipt.Parser();
         Set<String> seen = new LinkedHashSet<>();
         for (Receipts list : lists) {
             for (String text : list.texts()) {
-                Receipt receipt = Receipt.parse(text).orElse(null);
+                Receipt receipt = parser.parse(text).orElse(null);
                 if (receipt == null) {
                     return invalid(
                             list.field(),

@@ -314,7 +314,7 @@ class ReceiveAndSettleTest {
                 "queue", request().clearQueue(),
                 "delay_ms", request().setSettle(Settlements.newBuilder().setDelayMs(-1)),
                 "accept", request().setSettle(Settlements.newBuilder().addAccept("null")),
-                "release", request().setSettle(Settlements.newBuilder().addRelease("1.-1.1.1")),
+                "release", request().setSettle(Settlements.newBuilder().addRelease("1.1.1.-1")),
                 "renew",
                         request()
                                 .setSettle(Settlements.newBuilder()
