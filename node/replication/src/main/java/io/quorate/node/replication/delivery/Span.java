@@ -190,6 +190,10 @@ final class Span {
                         Math.max(notBefore, Math.min(batch().appendTimeMillis(), nowMillis)));
     }
 
+    boolean hasMalformedSchedule(long offset) {
+        return opened != null && opened.notBeforeMillis[indexOf(offset)] == NotBefore.MALFORMED;
+    }
+
     StoredBatch batch() {
         return Objects.requireNonNull(batch);
     }

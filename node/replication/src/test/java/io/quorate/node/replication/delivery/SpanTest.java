@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.delivery;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.replication.partition.Chunk;
@@ -38,7 +40,7 @@ class SpanTest {
                     1,
                     new byte[] {'a'},
                     new byte[valueBytes],
-                    List.of(new RecordHeader("quorate.not-before", schedule.getBytes(UTF_8))));
+                    List.of(new RecordHeader("quorate.not-before", schedule.getBytes(ISO_8859_1))));
         }
         batch.compress();
         return new StoredBatch(
@@ -53,23 +55,47 @@ class SpanTest {
     @Test
     @DisplayName("give a key the hash that is stored, and take a malformed schedule for none")
     void rows() {
-        Span span = open(0, 6, batch(0, 1, "500", "50", "", "-500", "5e9", "18446744073709552116"))
+        Span span = open(0, 6, batch(0, 1, "500", "50", "", "-500", "2030-02-30", "18446744073709552116"))
                 .get(0);
 
         assertEquals(Row.of(0, 0xaf63dc4c8601ec8cL, State.DELAYED, 500), span.rowAt(0, true, 100));
         assertEquals(Row.of(1, 0, State.READY, 50), span.rowAt(1, false, 100));
         for (long offset = 2; offset < 6; offset++) {
             assertEquals(Row.of(offset, 0, State.READY, 10), span.rowAt(offset, false, 100));
+            assertTrue(span.hasMalformedSchedule(offset));
         }
+        assertFalse(span.hasMalformedSchedule(0));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"1500", "1500.25", "1500\n", "1970-01-01T00:00:01.5Z", "1970-01-01 01:00:01.500000+01:00"})
-    @DisplayName("take a schedule as scripts write it")
+    @ValueSource(
+            strings = {
+                "1896048000000",
+                "1896048000000.25",
+                "1896048000000\n",
+                "\"1896048000000\"",
+                "1896048000",
+                "1896048000.0",
+                "1.896048E12",
+                "1896048000000000",
+                "1896048000000000000",
+                "\0\0\1\271\165\104\174\0",
+                "2030-01-31T00:00:00Z",
+                "2030-01-31t00:00z",
+                "2030-01-31 01:00:00.000000+01:00",
+                "2030-01-31T01:00:00+0100",
+                "2030-01-31 01:00:00+01",
+                "2030-01-30 19:00:00 -0500",
+                "2030-01-31T01:00+01:00[Europe/Berlin]",
+                "2030-01-31 00:00:00 UTC",
+                "2030-01-31T00:00:00",
+                "2030-01-31"
+            })
+    @DisplayName("take a schedule as programs write it")
     void schedules(String text) {
         Span span = open(0, 1, batch(0, 1, text)).get(0);
 
-        assertEquals(Row.of(0, 0, State.DELAYED, 1_500), span.rowAt(0, false, 100));
+        assertEquals(Row.of(0, 0, State.DELAYED, 1_896_048_000_000L), span.rowAt(0, false, 100));
     }
 
     @Test
