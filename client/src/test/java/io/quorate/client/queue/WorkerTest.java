@@ -289,8 +289,7 @@ class WorkerTest {
         deliver(LONG_LOCK, 0);
         assertEquals(1, deliver(LONG_LOCK).getSettle().getAcceptCount());
 
-        deliver(LONG_LOCK);
-
+        assertEquals(0, deliver(LONG_LOCK).getWaitMs(), "only a call without a wait asks every leader");
         run.get();
     }
 

@@ -173,15 +173,17 @@ final class WorkerRun {
     }
 
     private void receive(NodeConnection node, Optional<Locks.Message> carried, Worker.Handler work) {
+        // Only a Receive without a wait asks every leader. One with settlements reports no outage, and a settlement
+        // under way may free the next record of a key.
+        boolean canShowIdleness = locks.isEmpty() && isIdle();
         ReceiveRequest.Builder request = ReceiveRequest.newBuilder()
                 .setQueue(queue)
                 .setTopic(config.topic().orElse(""))
                 .setMaxRecords((int) Math.min(jobsLeft, config.parallelism() - running.size()))
-                .setWaitMs(WAIT_MILLIS);
+                .setWaitMs(canShowIdleness ? 0 : WAIT_MILLIS);
         carried.ifPresent(message -> request.setSettle(message.settlements()));
         receiving = true;
-        // A Receive with settlements reports no outage, and a settlement under way may free the next record of a key.
-        boolean canShowIdleness = locks.isEmpty();
+
         long askedNanos = loop.nanoTime();
         route.call(
                 node,

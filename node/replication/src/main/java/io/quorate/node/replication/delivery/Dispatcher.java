@@ -149,7 +149,10 @@ public final class Dispatcher {
         } else {
             later(
                     answer,
-                    picker.failure().<Result<Boolean>>map(Result.Refused::new).orElse(new Result.Ok<>(false)));
+                    picker.failure()
+                            .or(() -> picker.isReading() ? Optional.of(term.stillReading()) : Optional.empty())
+                            .<Result<Boolean>>map(Result.Refused::new)
+                            .orElse(new Result.Ok<>(false)));
         }
         return true;
     }

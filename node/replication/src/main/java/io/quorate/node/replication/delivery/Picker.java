@@ -11,12 +11,16 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the next records of one queue: its due rows, the longest waiting first, and the new records at its cursor. It gives only
  * records that are in memory, and starts to read the others. Event loop only.
  */
 final class Picker {
+    private static final Logger LOG = LoggerFactory.getLogger(Picker.class);
+
     /** The work of one turn of the loop, in rows. A long run of scheduled or aborted records takes many turns. */
     private static final int TURN_STEPS = 16_384;
 
@@ -43,6 +47,8 @@ final class Picker {
     private boolean newGoFirst;
     /** The row that the record at the cursor would get; out of date if it has another offset. */
     private @Nullable Row head;
+
+    private boolean hasWarned;
 
     /** @param onProgress runs when a read has ended */
     Picker(Term term, QueueState state, Runnable onProgress) {
@@ -71,6 +77,11 @@ final class Picker {
                 || newReader.isWorthWaiting()
                 || readyReader.isWorthWaiting()
                 || coldReader.isWorthWaiting();
+    }
+
+    /** Whether the search goes on, however slowly. */
+    boolean isReading() {
+        return needsAnotherTurn() || newReader.isBusy() || readyReader.isBusy() || coldReader.isBusy();
     }
 
     boolean isSearchingDead() {
@@ -171,6 +182,7 @@ final class Picker {
             if (state.cursor() < span.nextOffset) {
                 Row row = span.rowAt(state.cursor(), state.rules().isOrdered(), nowMillis);
                 head = row;
+                warnOfSchedule(row, span);
                 if (!state.hasRoom()) {
                     return null;
                 }
@@ -182,6 +194,18 @@ final class Picker {
         }
         head = null;
         return null;
+    }
+
+    private void warnOfSchedule(Row row, Span span) {
+        if (!hasWarned && span.hasMalformedSchedule(row.offset())) {
+            hasWarned = true;
+            LOG.warn(
+                    "{}: the header {} at offset {} is no time, so queues deliver that record and all like it at once;"
+                            + " write the milliseconds since 1970, or a time like 2030-01-31T08:00:00Z",
+                    term.partition().name().label(),
+                    NotBefore.HEADER,
+                    row.offset());
+        }
     }
 
     private boolean isDeliverable(Row row) {

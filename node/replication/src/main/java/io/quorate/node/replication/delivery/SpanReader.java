@@ -41,6 +41,10 @@ final class SpanReader {
         this.onProgress = onProgress;
     }
 
+    boolean isBusy() {
+        return isBusy;
+    }
+
     /** Whether a read is under way that is not overdue. */
     boolean isWorthWaiting() {
         return isBusy && !isPausing && term.monotonicMillis() - beganMillis < PATIENCE_MILLIS;

@@ -55,6 +55,14 @@ record Term(long number, long beganNanos, PartitionReplica partition, NodeQueues
         return space.isExhausted() ? Optional.of(PartitionRefusals.diskFull(space)) : Optional.empty();
     }
 
+    Refusal stillReading() {
+        return Refusal.of(
+                        Refusal.Reason.OVERLOADED,
+                        "the leader of " + partition.name().label()
+                                + " is still reading the queue's next records from its disk or bucket; try again")
+                .retryAfter(0);
+    }
+
     /** The caller has found the queue in its registry, so one of the two nodes lags. */
     Refusal unknown(String queue) {
         return Refusal.of(

@@ -90,7 +90,7 @@ public interface Partitions {
     /**
      * Answers true as soon as a {@link #lock} would get a record, and false after the timeout. It locks nothing, and all who wait
      * are woken. It cannot be cancelled, so a node's workers should share one such request. It is refused if
-     * records are due, and none can be read. With a timeout of 0 it waits only for a read, as a lock does.
+     * records are due, and none can be read. With a timeout of 0 it waits only for a read, and is refused if that is slow.
      */
     void awaitWork(GroupName name, String queue, long timeoutMillis, Consumer<Result<Boolean>> answer);
 

@@ -169,6 +169,45 @@ class QueueOutagesTest {
         assertEquals(List.of("a"), valuesOf(workers.receive(leader, request())));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @DisplayName("does not look empty to a call without a wait while its next record is in a bucket that is slow")
+    void slowRead(boolean hasRow) {
+        startTiered();
+        if (hasRow) {
+            workers.settle(
+                    leader,
+                    Settlements.newBuilder().addHandBack(workers.next(leader).getReceipt()));
+        }
+        loseBucket();
+        leader.crash();
+        leader.bucket.trouble = null;
+        leader.bucketHangs = true;
+        leader.start();
+        cluster.awaitReady();
+        cluster.awaitLastingLeaders();
+
+        String why = workers.await(workers.begin(leader, request().setWaitMs(0)))
+                .refusal()
+                .message();
+        assertTrue(why.contains("still reading"), why);
+
+        leader.bucketHangs = false;
+        List.copyOf(leader.callsInBucket).forEach(Runnable::run);
+        assertEquals(List.of("a"), valuesOf(workers.receive(leader, request())));
+    }
+
+    @Test
+    @DisplayName("does not look empty to a call without a wait when its leader has just frozen")
+    void frozenLeader() {
+        start(VirtualCluster.started(3), TopicSettings.DEFAULT);
+        leader.freeze(60_000);
+
+        var answer = workers.await(workers.begin(followers().get(0), request().setWaitMs(0)));
+
+        assertTrue(answer.isRefused() || valuesOf(answer.value().records()).equals(List.of("a")));
+    }
+
     @Test
     @DisplayName("names the bucket as the reason why a dead letter waits")
     void unreadableDeadRecord() {
