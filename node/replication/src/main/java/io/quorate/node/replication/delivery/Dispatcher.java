@@ -61,6 +61,7 @@ public final class Dispatcher {
     private final QueueState state;
     private final Picker picker;
     private final Room room;
+    private final Runnable wake = this::stepSoon;
     private final ArrayDeque<Pending> locks = new ArrayDeque<>(1);
     private final ArrayDeque<Pending> deadReads = new ArrayDeque<>(1);
     private final Set<Watcher> watchers = new LinkedHashSet<>();
@@ -176,6 +177,12 @@ public final class Dispatcher {
     }
 
     private boolean tryLock(LockRequest request, boolean mayWait, Consumer<Result<Delivery>> answer) {
+        if (!term.node().answers().admits(wake)) {
+            if (!mayWait) {
+                later(answer, new Result.Refused<>(term.node().answers().refusal()));
+            }
+            return !mayWait;
+        }
         long epoch = state.copy().epoch();
         long lock = state.newLock();
         int lockMillis = Math.min(
@@ -191,7 +198,10 @@ public final class Dispatcher {
             List<Delivery.Range> ranges = rangesOf(selection.rows());
             Function<List<StoredBatch>, Delivery> delivery =
                     batches -> new Delivery(epoch, lock, lockMillis, ranges, batches);
+            long bytes = selection.bytes();
+            term.node().answers().take(bytes);
             cutAndCommit(selection, delivery, result -> {
+                term.node().answers().giveBack(bytes);
                 result.ifOkOrElse(this::startLock, refusal -> takeBack(delivery.apply(List.of())));
                 answer.accept(result);
             });
@@ -234,6 +244,10 @@ public final class Dispatcher {
     /** No worker has these records, and their lock would never end. */
     private void takeBack(Delivery refused) {
         refused.settlements(Settlement.Action.RETURN).forEach(state::settle);
+        stepSoon();
+    }
+
+    private void stepSoon() {
         term.loop().execute(this::step);
     }
 

@@ -17,6 +17,7 @@ public final class NodeQueues {
     record Death(long groupId, long epoch, long offset) {}
 
     private final SpanCache cache;
+    private final AnswerBudget answers = new AnswerBudget();
 
     // The log's turns count stored bytes, but queues keep a batch decompressed. It may stay after its turn, until an
     // answer is cut from it.
@@ -47,6 +48,10 @@ public final class NodeQueues {
 
     DeadRecords.Listener sender() {
         return sender;
+    }
+
+    AnswerBudget answers() {
+        return answers;
     }
 
     SpanCache cache() {

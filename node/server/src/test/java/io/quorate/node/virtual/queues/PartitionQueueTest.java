@@ -41,6 +41,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -285,6 +286,27 @@ class PartitionQueueTest {
         has(queue.lock(9), 31);
         assertEquals(30, queue.figures().totals().lost());
         assertTrue(queue.settle(held, Action.RENEW));
+    }
+
+    @Test
+    @DisplayName("locks only 16 MiB of records ahead of their commit, and the others after it")
+    void answersAheadOfCommit() {
+        start(1, PLAIN);
+        for (int record = 0; record < 180; record++) {
+            queue.append(plain("x".repeat(99_000)));
+        }
+        // The cache then has all records, and the queue has room for them.
+        Stream.generate(() -> queue.awaitLock(1))
+                .limit(180)
+                .toList()
+                .forEach(held -> queue.settle(held, Action.RETURN));
+
+        var answers = Stream.generate(() -> queue.sendLock(10)).limit(18).toList();
+
+        assertEquals(170, queue.figures().locked());
+        cluster.run(500);
+        answers.forEach(
+                answer -> assertEquals(10, offsetsOf(answer.value().batches()).size()));
     }
 
     @Test

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.delivery;
+
+import io.quorate.node.api.Refusal;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Limits the records that a node's queues have chosen for answers, and keep in the heap until their commit. Only the leader
+ * knows their size, and it also answers for other nodes. Event loop only.
+ */
+final class AnswerBudget {
+    /** The last answer may exceed it. */
+    private static final int MAX_BYTES = 16 << 20;
+
+    private static final int RETRY_MILLIS = 100;
+
+    private final Set<Runnable> waiting = new LinkedHashSet<>();
+    private long bytes;
+
+    /** Whether a queue may choose records now. If not, {@code wake} runs once when it is worth asking again. */
+    boolean admits(Runnable wake) {
+        if (bytes >= MAX_BYTES) {
+            waiting.add(wake);
+        }
+        return bytes < MAX_BYTES;
+    }
+
+    void take(long more) {
+        bytes += more;
+    }
+
+    void giveBack(long fewer) {
+        bytes -= fewer;
+        if (bytes < MAX_BYTES && !waiting.isEmpty()) {
+            List<Runnable> woken = List.copyOf(waiting);
+            waiting.clear();
+            woken.forEach(Runnable::run);
+        }
+    }
+
+    Refusal refusal() {
+        return Refusal.of(
+                        Refusal.Reason.OVERLOADED,
+                        "the leader has " + bytes + " bytes of records whose locks wait for their commit, the limit is "
+                                + MAX_BYTES + "; ask again, and look at quorate cluster status if it lasts")
+                .retryAfter(RETRY_MILLIS);
+    }
+}
