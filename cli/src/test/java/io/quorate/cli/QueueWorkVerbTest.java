@@ -75,7 +75,9 @@ class QueueWorkVerbTest {
         succeed("topic create kept --set retention.queues=kept");
         append("kept", "a\nb\nc\n");
 
-        succeed("queue create kept kept --from end");
+        for (String verb : List.of("queue create kept kept --from end", "queue reset kept --to end --dry-run")) {
+            assertContains("retention.queues deletes nothing", succeed(verb).err());
+        }
         succeed("queue reset kept --to start");
 
         succeed("queue work kept -n 3 -- true");

@@ -119,8 +119,11 @@ public final class QueueComparison {
         while (System.nanoTime() - end < 0) {
             warmUp(compiling);
         }
-        warmUp(rows);
-        warmUp(rows);
+        // The client of NATS needs some turns too.
+
+        for (int round = 0; round < 4; round++) {
+            warmUp(rows);
+        }
     }
 
     private void warmUp(List<Row> some) throws Exception {

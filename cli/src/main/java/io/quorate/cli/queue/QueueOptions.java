@@ -146,6 +146,14 @@ final class QueueOptions {
         return new TopicSettings(client.admin().describeTopic(topic).settings(), Map.of());
     }
 
+    static void warnOfLateStart(QuorateClient client, Terminal terminal, String queue, String topic) {
+        if (settingsOf(client, topic).retentionQueues().contains(queue)) {
+            terminal.error("warning: if " + topic
+                    + " has records before the queue's start, its retention.queues deletes nothing"
+                    + " until you trim them; quorate explain --queue shows that");
+        }
+    }
+
     /** Warns of the ways in which the queue can drop a record that no worker has finished. */
     static void warnOfDrops(QuorateClient client, Terminal terminal, QueueInfo queue, List<String> newTopics) {
         Map<String, String> settings = QueueOutput.allSettings(queue);
@@ -157,6 +165,9 @@ final class QueueOptions {
                     + "; --dead-letters TOPIC keeps it");
         }
         for (String topic : newTopics) {
+            if (!QueueSetting.EARLIEST.equals(settings.get(QueueSetting.START.name()))) {
+                warnOfLateStart(client, terminal, queue.name(), topic);
+            }
             if (settingsOf(client, topic).isCompacted()) {
                 terminal.error("warning: " + topic
                         + " is compacted, so a record that a newer one replaces may never be delivered");

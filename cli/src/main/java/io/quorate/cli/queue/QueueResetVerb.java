@@ -49,6 +49,11 @@ final class QueueResetVerb extends AbstractQueueVerb {
             requireOwnTopics(client.queues().describe(name).topics(), resets);
             Map<TopicPartition, Long> planned = client.queues().previewReset(name, resets);
             List<String> price = new QueuePrice(status()).ofReset(planned);
+            planned.entrySet().stream()
+                    .filter(start -> start.getValue() > 0)
+                    .map(start -> start.getKey().topic())
+                    .distinct()
+                    .forEach(topic -> QueueOptions.warnOfLateStart(client, terminal(), name, topic));
             if (options.isDryRun()) {
                 price.forEach(terminal()::error);
                 print(planned);

@@ -220,9 +220,9 @@ final class QueueDiagnosis {
                             Cause.SKIPPED_RECORDS_KEPT,
                             Severity.WARNING,
                             "retention.queues deletes nothing in " + some.names()
-                                    + ", because the queue has skipped the records before its start",
+                                    + ", because the queue starts after the first record",
                             "reset the queue to the first record, or `quorate topic trim " + ShellWords.name(start)
-                                    + "` deletes those of one partition, for good");
+                                    + "` deletes the earlier ones of one partition, for good and for all queues");
                 });
     }
 

@@ -19,24 +19,39 @@ final class AnswerBudget {
     private final Set<Runnable> waiting = new LinkedHashSet<>();
     private long bytes;
 
-    /** Whether a queue may choose records now. If not, {@code wake} runs once when it is worth asking again. */
-    boolean admits(Runnable wake) {
-        if (bytes >= MAX_BYTES) {
-            waiting.add(wake);
+    /** The answers of one partition in one term. */
+    final class Part {
+        private long ownBytes;
+
+        /**
+         * Whether a queue may choose records now. If not, {@code wake} runs once when it is worth asking again. A partition gets only as
+         * much as stays free, so one that cannot commit leaves room for the others.
+         */
+        boolean admits(Runnable wake) {
+            boolean fits = ownBytes < MAX_BYTES - bytes;
+            if (!fits) {
+                waiting.add(wake);
+            }
+            return fits;
         }
-        return bytes < MAX_BYTES;
-    }
 
-    void take(long more) {
-        bytes += more;
-    }
+        void take(long more) {
+            ownBytes += more;
+            bytes += more;
+        }
 
-    void giveBack(long fewer) {
-        bytes -= fewer;
-        if (bytes < MAX_BYTES && !waiting.isEmpty()) {
+        void giveBack(long taken) {
+            long fewer = Math.min(taken, ownBytes);
+            ownBytes -= fewer;
+            bytes -= fewer;
             List<Runnable> woken = List.copyOf(waiting);
             waiting.clear();
             woken.forEach(Runnable::run);
+        }
+
+        /** A replica that has failed may never finish its answers. */
+        void close() {
+            giveBack(ownBytes);
         }
     }
 
@@ -44,7 +59,8 @@ final class AnswerBudget {
         return Refusal.of(
                         Refusal.Reason.OVERLOADED,
                         "the leader has " + bytes + " bytes of records whose locks wait for their commit, the limit is "
-                                + MAX_BYTES + "; ask again, and look at quorate cluster status if it lasts")
+                                + MAX_BYTES
+                                + ", and half of that for one partition; ask again, and look at quorate cluster status if it lasts")
                 .retryAfter(RETRY_MILLIS);
     }
 }

@@ -177,7 +177,7 @@ public final class Dispatcher {
     }
 
     private boolean tryLock(LockRequest request, boolean mayWait, Consumer<Result<Delivery>> answer) {
-        if (!term.node().answers().admits(wake)) {
+        if (!term.answers().admits(wake)) {
             if (!mayWait) {
                 later(answer, new Result.Refused<>(term.node().answers().refusal()));
             }
@@ -199,9 +199,9 @@ public final class Dispatcher {
             Function<List<StoredBatch>, Delivery> delivery =
                     batches -> new Delivery(epoch, lock, lockMillis, ranges, batches);
             long bytes = selection.bytes();
-            term.node().answers().take(bytes);
+            term.answers().take(bytes);
             cutAndCommit(selection, delivery, result -> {
-                term.node().answers().giveBack(bytes);
+                term.answers().giveBack(bytes);
                 result.ifOkOrElse(this::startLock, refusal -> takeBack(delivery.apply(List.of())));
                 answer.accept(result);
             });

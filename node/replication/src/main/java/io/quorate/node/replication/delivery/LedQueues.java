@@ -235,6 +235,7 @@ final class LedQueues {
 
     void close(Refusal refusal) {
         table.shareRows(null);
+        term.answers().close();
         queues.values().forEach(queue -> queue.close(refusal));
         log.abandon(refusal);
     }

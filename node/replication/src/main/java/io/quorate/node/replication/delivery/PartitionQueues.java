@@ -48,7 +48,13 @@ public final class PartitionQueues implements PartitionReplica.Observer {
         if (led == null) {
             Replica replica = partition.replica();
             long nowNanos = replica.context().loop().clock().nanoTime();
-            led = new LedQueues(new Term(replica.core().term(), nowNanos, partition, node, node.cache().new Part()));
+            led = new LedQueues(new Term(
+                    replica.core().term(),
+                    nowNanos,
+                    partition,
+                    node,
+                    node.cache().new Part(),
+                    node.answers().new Part()));
         }
         return led;
     }

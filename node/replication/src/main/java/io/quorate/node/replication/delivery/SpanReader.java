@@ -79,12 +79,21 @@ final class SpanReader {
             }
             turn = turns;
         }
-        log.scanCommitted(
-                offset,
-                maxBytes,
-                () -> term.loop().run(this::onTurnOfLog),
-                chunk -> new Result.Ok<>(new Read(Span.of(offset, chunk), chunk.sizeBytes())),
-                result -> endTurnAfter(() -> result.ifOkOrElse(this::onRead, refusal -> onFailed(offset, refusal))));
+        try {
+            log.scanCommitted(
+                    offset,
+                    maxBytes,
+                    () -> term.loop().run(this::onTurnOfLog),
+                    chunk -> new Result.Ok<>(new Read(Span.of(offset, chunk), chunk.sizeBytes())),
+                    result ->
+                            endTurnAfter(() -> result.ifOkOrElse(this::onRead, refusal -> onFailed(offset, refusal))));
+        } catch (RuntimeException bug) {
+            // It ends this replica, but the turn belongs to the node.
+            if (turn != null) {
+                endTurnAfter(() -> {});
+            }
+            throw bug;
+        }
         return null;
     }
 

@@ -17,7 +17,13 @@ import java.util.concurrent.TimeUnit;
  *
  * @param beganNanos the origin of the monotonic time
  */
-record Term(long number, long beganNanos, PartitionReplica partition, NodeQueues node, SpanCache.Part spans)
+record Term(
+        long number,
+        long beganNanos,
+        PartitionReplica partition,
+        NodeQueues node,
+        SpanCache.Part spans,
+        AnswerBudget.Part answers)
         implements QueueState.Time {
     @Override
     public long millis() {

@@ -289,21 +289,21 @@ class PartitionQueueTest {
     }
 
     @Test
-    @DisplayName("locks only 16 MiB of records ahead of their commit, and the others after it")
+    @DisplayName("locks only 8 MiB of records ahead of their commit, and the others after it")
     void answersAheadOfCommit() {
         start(1, PLAIN);
-        for (int record = 0; record < 180; record++) {
+        for (int record = 0; record < 100; record++) {
             queue.append(plain("x".repeat(99_000)));
         }
         // The cache then has all records, and the queue has room for them.
         Stream.generate(() -> queue.awaitLock(1))
-                .limit(180)
+                .limit(100)
                 .toList()
                 .forEach(held -> queue.settle(held, Action.RETURN));
 
-        var answers = Stream.generate(() -> queue.sendLock(10)).limit(18).toList();
+        var answers = Stream.generate(() -> queue.sendLock(10)).limit(10).toList();
 
-        assertEquals(170, queue.figures().locked());
+        assertEquals(90, queue.figures().locked());
         cluster.run(500);
         answers.forEach(
                 answer -> assertEquals(10, offsetsOf(answer.value().batches()).size()));
