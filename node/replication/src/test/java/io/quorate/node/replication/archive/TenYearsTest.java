@@ -106,7 +106,7 @@ class TenYearsTest {
         }
     }
 
-    /** A start reads the manifest and keeps its rows, and a new leader lists two objects for each. */
+    /** The bucket has two objects for each row. {@code TenYearsStartTest} counts what a row costs at a start. */
     private void assertProportional() {
         long rows = 80 + millis / WEEK * 5 / 4 + dataBytes / (PACK_BYTES / 4);
         Manifest manifest = Manifest.NONE.withPacks(packs, segments);

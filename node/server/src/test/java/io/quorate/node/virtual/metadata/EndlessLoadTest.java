@@ -146,6 +146,9 @@ class EndlessLoadTest {
     private int written;
     private long peakBytes;
 
+    /** Without the bytes that only wait for the bucket. */
+    private long peakChargedBytes;
+
     private void start(Bound bound, Kind chosen, Bucket archive) {
         start(bound, chosen, archive, 3);
     }
@@ -259,7 +262,10 @@ class EndlessLoadTest {
                 assertFalse(queue.lock(1).isEmpty());
             }
             cluster.run(BATCH_MILLIS);
-            cluster.running().forEach(node -> peakBytes = Math.max(peakBytes, storedBytes(node)));
+            for (VirtualNode node : cluster.running()) {
+                peakBytes = Math.max(peakBytes, storedBytes(node));
+                peakChargedBytes = Math.max(peakChargedBytes, chargedBytes(node));
+            }
         }
         return null;
     }
@@ -272,6 +278,13 @@ class EndlessLoadTest {
                         .orElseThrow()
                         .bytes()
                         .orElse(0))
+                .sum();
+    }
+
+    private long chargedBytes(VirtualNode node) {
+        return groupIds.stream()
+                .mapToLong(groupId ->
+                        node.sources().reports().chargedBytes(groupId).orElse(0L))
                 .sum();
     }
 
@@ -304,7 +317,11 @@ class EndlessLoadTest {
         assertNull(refusal, "after " + written + " batches");
         // While a segment is packed, or a follower's ends elsewhere than its leader's, a disk has more than is counted.
         long most = bound == Bound.NONE ? LIVE_BYTES + (kind == Kind.SIZED_TABLE ? 2 << 20 : 1 << 20) : 2L * ROOM_BYTES;
-        assertTrue(archive == Bucket.FAILS || peakBytes <= most, peakBytes + " bytes on one node");
+        if (archive == Bucket.FAILS) {
+            assertOutageWithinMargin();
+        } else {
+            assertTrue(peakBytes <= most, peakBytes + " bytes on one node");
+        }
         if (kind.settings().get(TopicSetting.RETENTION_BYTES) > 0) {
             // The headers of the batches count too.
             assertTrue(written - lowWatermark() >= LIVE_BATCHES - 1, "starts at " + lowWatermark());
@@ -313,6 +330,36 @@ class EndlessLoadTest {
         } else if (kind != Kind.TRIMMED && kind.settings().get(TopicSetting.RETENTION_MS) == 0) {
             assertEquals(0, lowWatermark());
         }
+    }
+
+    /** Beside the namespace's room, the disk has one copy of the records that wait for the bucket, until that is back. */
+    private void assertOutageWithinMargin() {
+        assertTrue(peakChargedBytes <= ROOM_BYTES, peakChargedBytes + " bytes are counted");
+        assertTrue(peakBytes <= (long) written * BATCH_BYTES + ROOM_BYTES, peakBytes + " bytes on one node");
+
+        bucket.trouble = null;
+        cluster.run(2L * cluster.housekeepingMillis);
+        // The waiting segments of a tiered topic become one pack, which leaves only as a whole. Further records push it
+        // out.
+        for (int bytes = 0; storedBytes(cluster.node(1)) > ROOM_BYTES; bytes += BATCH_BYTES) {
+            assertTrue(kind.settings().isTiered() && bytes < ROOM_BYTES, "the records that have waited stay");
+            assertNull(write(1));
+        }
+    }
+
+    static Stream<Kind> untiered() {
+        return Stream.of(Kind.values())
+                .filter(each -> each != Kind.KEPT && !each.settings().isTiered());
+    }
+
+    @ParameterizedTest
+    @MethodSource("untiered")
+    @DisplayName("a low disk keeps no records for a bucket that fails, so its room is enough")
+    void lowDisk(Kind chosen) {
+        start(Bound.DISK, chosen, Bucket.FAILS, 1);
+
+        assertNull(write(BATCHES), () -> "after " + written + " batches");
+        assertTrue(peakBytes <= ROOM_BYTES, peakBytes + " bytes");
     }
 
     @ParameterizedTest
