@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  * <pre>
  *   title   a vote leaves before it is on disk
  *   breaks  VOTE_DURABLE_BEFORE_SENT             one of these invariants must fail; omitted for a harmless control
+ *   fails   CLASS#METHOD                         instead of invariants: this test of a module of node must fail
  *   by      core                                 the {@link Harness}; default: the whole cluster
  *   plot    STRANDED_LEADER                      the plot of all runs; without it and traits, each seed decides
  *   traits  SMALL FAST                           the hunt skips the seeds that lack a {@link Trait}
@@ -35,9 +36,11 @@ import java.util.stream.Stream;
  *   end                                          more edits may follow
  * </pre>
  *
- * @param id     the file's name; it starts with M for the catalogue, E for extra mutants, and C for controls
+ * @param id     the file's name; it starts with M for the catalogue, E for extra mutants, C for controls, and T for those
+ *               that name a test
  * @param title  describes the bug
  * @param breaks the names of the invariants that may find it
+ * @param fails  the ordinary test that must find it; empty if the simulator must
  * @param by     the harness that must find it
  * @param plot   the plot of all runs; may be empty
  * @param traits the names of the traits that its seeds must have
@@ -48,6 +51,7 @@ record Mutant(
         String id,
         String title,
         List<String> breaks,
+        String fails,
         Harness by,
         String plot,
         List<String> traits,
@@ -55,9 +59,9 @@ record Mutant(
         List<Edit> edits) {
     static final Path DIRECTORY = Path.of("src", "test", "resources", "mutants");
 
-    /** Sorts the catalogue first, then the extra mutants, then the controls. */
+    /** Sorts the catalogue first, then the extra mutants, the controls, and those that name a test. */
     private static final Comparator<Mutant> BY_KIND = Comparator.comparing(
-                    (Mutant mutant) -> "MEC".indexOf(mutant.id().charAt(0)))
+                    (Mutant mutant) -> "MECT".indexOf(mutant.id().charAt(0)))
             .thenComparing(Mutant::id);
 
     /** @param source relative to the root of the repository */
@@ -84,7 +88,11 @@ record Mutant(
 
     /** Whether this is a harmless change. If a run fails with it, the simulator has a bug. */
     boolean isControl() {
-        return breaks.isEmpty();
+        return breaks.isEmpty() && !namesTest();
+    }
+
+    boolean namesTest() {
+        return !fails.isEmpty();
     }
 
     boolean isApplicable() {
@@ -116,6 +124,7 @@ record Mutant(
             throw new UncheckedIOException(e);
         }
         String title = "";
+        String fails = "";
         String plot = "";
         String needs = "";
         List<String> breaks = List.of();
@@ -129,6 +138,7 @@ record Mutant(
                 case "title" -> title = words[1];
                 case "needs" -> needs = words[1];
                 case "breaks" -> breaks = List.of(words[1].split("\\s+"));
+                case "fails" -> fails = words[1];
                 case "by" -> by = Harness.valueOf(words[1].toUpperCase(Locale.ROOT));
                 case "plot" -> plot = words[1];
                 case "traits" -> traits = List.of(words[1].split("\\s+"));
@@ -146,7 +156,7 @@ record Mutant(
                 default -> throw new IllegalStateException(id + ": unknown line " + lines.get(at));
             }
         }
-        return new Mutant(id, title, breaks, by, plot, traits, needs, edits);
+        return new Mutant(id, title, breaks, fails, by, plot, traits, needs, edits);
     }
 
     private static int next(String id, List<String> lines, int after, String word) {
