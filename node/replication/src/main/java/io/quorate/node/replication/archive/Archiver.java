@@ -236,11 +236,7 @@ final class Archiver {
     void housekeep() {
         if (isListed && !replica.isBeingReplaced()) {
             check.housekeep();
-            Manifest held = replica.base().manifest();
-            if (draft.isEmpty()
-                    && !source.isCompacted()
-                    && held.floor() <= manifest.base().floor()
-                    && Archive.isCompactedFurther(held, manifest.base())) {
+            if (draft.isEmpty() && keepsErased()) {
                 beginDraft(Set.of(), 0);
             }
             if (isDraftBased && !isBusy && draft.isPresent() && next().isEmpty()) {
@@ -258,6 +254,17 @@ final class Archiver {
             }
         }
         enterIfDue();
+    }
+
+    /** Whether the manifest has records that compaction has dropped, and no {@link Rebase} is due to end that. */
+    private boolean keepsErased() {
+        Manifest held = replica.base().manifest();
+        Manifest archived = manifest.base();
+        // The full packs from before a topic became compacted may reach beyond its first sweeps.
+        boolean staysBehind = source.isCompacted()
+                ? held.floor() < archived.floor() && held.sweptOffset() > archived.sweptOffset()
+                : held.floor() <= archived.floor();
+        return staysBehind && Archive.isCompactedFurther(held, archived);
     }
 
     /** The manifest may come from a leader whose segments have ended elsewhere. */

@@ -289,6 +289,31 @@ class BucketCheckTest {
     }
 
     @Test
+    @DisplayName("takes a sweep into the backup although it ends below the packs from before the topic was compacted")
+    void sweepBelowFullPacks() {
+        create(1, CheckedBucket.NEVER, TopicSettings.DEFAULT);
+        checked.write(70);
+        cluster.run(120_000);
+        checked.write(70);
+        checked.settle();
+        long archivedFloor = checked.log().newestManifest().base().floor();
+
+        checked.alter(TopicSettings.DEFAULT
+                .compacted()
+                .with(TopicSetting.MIN_COMPACTION_LAG_MS, 110_000L)
+                .asChange());
+        checked.topic.await(
+                "a sweep", () -> checked.topic.base(cluster.node(1)).manifest().sweptOffset() > 0);
+        checked.settle();
+        checked.settle();
+
+        long swept = checked.topic.base(cluster.node(1)).manifest().sweptOffset();
+        assertTrue(swept < archivedFloor);
+        assertEquals(swept, checked.log().newestManifest().base().sweptOffset());
+        checked.assertRestores("without the replaced values");
+    }
+
+    @Test
     @DisplayName("reads no faster than its limit, and says so if a pass then takes too long")
     void rate() {
         create(1, new ArchiveSetup.Checks(4_000, 16 << 10), TopicSettings.DEFAULT);
