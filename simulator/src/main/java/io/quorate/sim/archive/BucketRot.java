@@ -3,6 +3,7 @@ package io.quorate.sim.archive;
 
 import static io.quorate.sim.invariant.Violation.require;
 
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.raft.Prng;
@@ -112,8 +113,9 @@ final class BucketRot {
         }
         List<ArchiveDamage> named = nodes.stream()
                 .filter(SimulatedNode::isInService)
-                .flatMap(node -> node.api().map(api -> api.view().ofServices().getArchive()).stream())
-                .flatMap(status -> status.getDamageList().stream())
+                .flatMap(node -> node.api().map(api -> api.view()).stream())
+                .flatMap(view -> view.ofServices().getArchive().getDamageList().stream()
+                        .filter(fault -> !isOfDeletedReplica(fault, view)))
                 .toList();
         if (!bucket.hasRotted()) {
             // With wrong clocks, the nodes disagree about the times that have expired.
@@ -137,6 +139,13 @@ final class BucketRot {
                     "the status names no damage, but %s",
                     unrestorable.orElse(""));
         }
+    }
+
+    /** A node that is cut off may lead a deleted partition until its folder has expired. It then rightly misses those objects. */
+    private boolean isOfDeletedReplica(ArchiveDamage fault, ClusterView view) {
+        return view.localGroups().stream()
+                .anyMatch(group -> clients.checker().isGone(group.groupId())
+                        && fault.getPartition().equals(group.topic() + "/" + group.partition()));
     }
 
     /** Call it only after the faults, when receipts come again. */
