@@ -12,6 +12,7 @@ import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.raft.log.Payload;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * A kind of question whose request and response are protobuf messages. Every new kind is one. Releases up to feature
@@ -37,9 +38,15 @@ public record ProtobufKind<Q extends MessageLite, R extends MessageLite>(
 
     /** Lets this node answer questions of this kind. */
     public void register(Questions questions, BiConsumer<Q, Consumer<Result<R>>> handler) {
+        register(questions, any -> false, handler);
+    }
+
+    /** @param isOnce whether a request could do harm if the network repeats it. This process then ignores the repetition */
+    public void register(Questions questions, Predicate<Q> isOnce, BiConsumer<Q, Consumer<Result<R>>> handler) {
         questions.<R, Asked<Q, R>>add(
                 kind,
                 in -> new Asked<>(this, parse(requests, in)),
+                asked -> isOnce.test(asked.request()),
                 (asked, answer) ->
                         handler.accept(asked.request(), result -> answer.accept(result.flatMap(this::ifItFits))));
     }

@@ -13,14 +13,17 @@ import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,10 +38,11 @@ public final class Questions {
     private static final int REFUSAL_MARK = 0;
     private static final long MIN_LIMIT_MILLIS = 1_000;
     private static final long RETRY_MILLIS = 50;
+    private static final int MAX_SERVED_IDS = 1_024;
 
     /** Reads a question after its kind, and has it answered. */
     private interface Handler {
-        void take(FieldReader in, Consumer<FieldWriter> reply);
+        void take(long id, FieldReader in, Consumer<FieldWriter> reply);
     }
 
     private record Open(NodeId asked, int kind, Consumer<FieldReader> onAnswer, Runnable onDisconnected) {}
@@ -52,6 +56,8 @@ public final class Questions {
     private final Map<Integer, Handler> kinds = new TreeMap<>();
     /** This node's unanswered questions, by id. */
     private final Map<Long, Open> open = new TreeMap<>();
+    /** The ids of the last questions that must not be served twice, the oldest first. */
+    private final Set<Long> served = new LinkedHashSet<>();
 
     public Questions(
             NodeId self,
@@ -80,18 +86,31 @@ public final class Questions {
         if (!HAND_WRITTEN_KINDS.contains(kind)) {
             throw new IllegalArgumentException("question kind " + kind + " is new, so it must be a ProtobufKind");
         }
-        add(kind, reader, handler);
+        add(kind, reader, any -> false, handler);
     }
 
     <T, Q extends Question<T>> void add(
-            int kind, Function<FieldReader, Q> reader, BiConsumer<Q, Consumer<Result<T>>> handler) {
-        Handler earlier = kinds.putIfAbsent(kind, (in, reply) -> {
+            int kind,
+            Function<FieldReader, Q> reader,
+            Predicate<Q> isOnce,
+            BiConsumer<Q, Consumer<Result<T>>> handler) {
+        Handler earlier = kinds.putIfAbsent(kind, (id, in, reply) -> {
             Q question = reader.apply(in);
-            handler.accept(question, result -> reply.accept(write(question, result)));
+            if (!isOnce.test(question) || noteFirst(id)) {
+                handler.accept(question, result -> reply.accept(write(question, result)));
+            }
         });
         if (earlier != null) {
             throw new IllegalArgumentException("question kind " + kind + " is registered twice");
         }
+    }
+
+    /** Returns false for a duplicate. */
+    private boolean noteFirst(long id) {
+        if (served.size() == MAX_SERVED_IDS) {
+            served.remove(served.iterator().next());
+        }
+        return served.add(id);
     }
 
     /** Returns how long an ordinary question waits for its answer. */
@@ -200,7 +219,8 @@ public final class Questions {
         FieldReader in = new FieldReader(message.body(), "a message");
         try {
             if (message instanceof PeerMessage.Question) {
-                return answer(in, out -> send(from, new PeerMessage.Answer(message.id(), out.toPayload())));
+                return answer(
+                        message.id(), in, out -> send(from, new PeerMessage.Answer(message.id(), out.toPayload())));
             }
             Open question = open.get(message.id());
             if (question != null && question.asked().equals(from)) {
@@ -213,7 +233,7 @@ public final class Questions {
         }
     }
 
-    private boolean answer(FieldReader in, Consumer<FieldWriter> reply) {
+    private boolean answer(long id, FieldReader in, Consumer<FieldWriter> reply) {
         int kind = in.integer();
         Handler handler = kinds.get(kind);
         if (handler == null) {
@@ -223,7 +243,7 @@ public final class Questions {
                             + "; start it with the release that the other nodes run")));
             return false;
         }
-        handler.take(in, reply);
+        handler.take(id, in, reply);
         return true;
     }
 

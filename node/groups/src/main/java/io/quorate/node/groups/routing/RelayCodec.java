@@ -68,7 +68,7 @@ final class RelayCodec {
 
     /** Lets this node answer. It passes no request on a second time. */
     static void register(Questions questions, OffsetRequests here) {
-        KIND.register(questions, (request, answer) -> answer(here, request, answer));
+        KIND.register(questions, RelayedGroupRequest::hasDelete, (request, answer) -> answer(here, request, answer));
     }
 
     private static void answer(

@@ -56,6 +56,20 @@ class QuestionsTest {
     }
 
     @Test
+    @DisplayName("that must take effect once is served once, although the network repeats it after another")
+    void servedOnce() {
+        List<StringValue> served = new ArrayList<>();
+        LENGTH.register(other.questions, any -> true, (text, answer) -> served.add(text));
+        asker.ask(QUESTION);
+        asker.ask(QUESTION);
+
+        asker.sent.forEach(question -> other.questions.deliver(PEER, question));
+        asker.sent.forEach(question -> other.questions.deliver(PEER, question));
+
+        assertEquals(2, served.size());
+    }
+
+    @Test
     @DisplayName("to the node itself is answered without the network")
     void toItself() {
         teach(asker);
