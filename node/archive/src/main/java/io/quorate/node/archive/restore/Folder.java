@@ -196,6 +196,12 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
                 .map(receipt -> receipt.get(Receipt.shelfOf(bucket, id)));
     }
 
+    /** The oldest receipt, if it was written by the time of the last one. Its entries are then earlier too, whatever their stamps. */
+    Optional<ArchiveReceipt> receiptFromPast() {
+        return Intact.read(() -> receipts.get(0).get(Receipt.shelfOf(bucket, id)))
+                .filter(oldest -> oldest.getWrittenMs() <= untilMillis());
+    }
+
     public ArchivedLog logOf(long groupId) {
         return ArchivedLog.list(new BucketShelf(bucket, id, groupId));
     }

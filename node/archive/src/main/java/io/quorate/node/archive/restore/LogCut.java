@@ -101,7 +101,7 @@ final class LogCut {
     /**
      * @param receipt the first that covers the time
      * @param vouchedBefore the end in an earlier receipt, if that one lacks the group
-     * @param earlierIndex the stamps up to this entry are from before the clocks were set back
+     * @param earlierIndex up to this entry, a stamp after the time is from before the clocks were set back
      */
     LogCut(
             Folder folder,
@@ -287,13 +287,24 @@ final class LogCut {
         long lastIndex = near.base().lastEntry().index();
         long endIndex = vouched.map(ArchivedEnd::getIndex).orElse(0L);
         if (lastIndex == 0 && atMillis == folder.untilMillis() && log.reachFrom(0) < endIndex) {
-            // The last receipt never expires, so only clocks that were set back leave it without a manifest in time.
-            return log.manifestNear(Long.MAX_VALUE, endIndex);
+            return manifestFromFuture(log, endIndex);
         }
         return vouched.filter(end -> end.getIndex() < lastIndex && atMillis <= latestMillis)
                 .map(end -> log.manifestNear(atMillis, end.getIndex()))
                 .filter(earlier -> log.reachFrom(earlier.snapshotIndex()) >= lastIndex)
                 .orElse(near);
+    }
+
+    /**
+     * Clocks that were set back can leave the last receipt without a manifest in time, and without the entries before that. A lost pack
+     * looks the same, but then a later manifest has entries from after the time. So this takes one only with evidence.
+     */
+    private ArchiveManifest manifestFromFuture(ArchivedLog log, long endIndex) {
+        ArchiveManifest newest = log.manifestNear(Long.MAX_VALUE, endIndex);
+        boolean wasSetBack = newest.wholeSinceMillis() > atMillis
+                || folder.receipts().stream().anyMatch(receipt -> receipt.untilMillis() > atMillis);
+        // Those receipts expire too. The oldest one then shows which entries came before the time.
+        return wasSetBack ? newest : log.manifestNear(Long.MAX_VALUE, Math.min(endIndex, earlierIndex));
     }
 
     private boolean visit(LogEntry entry, Optional<Reader> reader) {
@@ -309,7 +320,7 @@ final class LogCut {
         visited = entry.id();
         // An entry that Raft has added, or that a wrong clock has stamped, counts as appended with the one before.
         boolean isStamped = entry.timestampMillis() > 0
-                && entry.index() > earlierIndex
+                && (entry.index() > earlierIndex || entry.timestampMillis() <= atMillis)
                 && !(isVouched && entry.timestampMillis() > latestMillis);
         stampMillis = isStamped ? entry.timestampMillis() : stampMillis;
         wrongMillis = isStamped ? wrongMillis : Math.max(wrongMillis, entry.timestampMillis());

@@ -3,6 +3,7 @@ package io.quorate.node.archive.restore;
 
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
@@ -155,6 +156,11 @@ public final class RestorePoint {
         this.terms = terms;
         this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(millis);
         receipt.ifPresent(found -> found.getEndsList().forEach(end -> ends.put(end.getGroupId(), end)));
+        if (millis == folder.untilMillis()) {
+            folder.receiptFromPast().ifPresent(found -> found.getEndsList().stream()
+                    .filter(this::isInHistory)
+                    .forEach(end -> earlierIndexes.put(end.getGroupId(), end.getIndex())));
+        }
         if (millis == folder.untilMillis() || terms.isPastReceipt()) {
             folder.receiptFromFuture().ifPresent(found -> found.getEndsList()
                     .forEach(end -> earlierIndexes.put(end.getGroupId(), end.getIndex())));
@@ -214,6 +220,12 @@ public final class RestorePoint {
         losses = cuts.values().stream()
                 .flatMap(cut -> Objects.requireNonNull(logs.get(cut.name().groupId())).lossOf(cut).stream())
                 .toList();
+    }
+
+    /** A break gives the indexes of an earlier receipt to later entries. */
+    private boolean isInHistory(ArchivedEnd earlier) {
+        ArchivedEnd end = ends.get(earlier.getGroupId());
+        return end != null && !Breaks.lieBetween(earlier.getTerm(), end.getTerm());
     }
 
     private LogCut cutOf(GroupName name) {

@@ -27,6 +27,7 @@ import io.quorate.node.replication.partition.PartitionReplay;
 import io.quorate.node.transactions.api.TransactionApi;
 import io.quorate.node.transactions.coordinator.TransactionReplay;
 import io.quorate.node.virtual.ArchivedCluster;
+import io.quorate.node.virtual.CompactedTopic;
 import io.quorate.node.virtual.KeyedTopic;
 import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
@@ -228,9 +229,49 @@ class RestorePointTest {
         cluster.awaitReady();
         cluster.poll("a receipt", () -> folder().untilMillis() < untilMillis);
 
-        RestorePoint point = RestorePoint.find(folder(), OptionalLong.empty(), RestorePoint.Workers.ONE);
+        // The receipts from before expire meanwhile.
+        for (long waited = 0; waited < 2 * ArchivedCluster.KEEP_MILLIS; waited += 4 * ArchivedCluster.INTERVAL_MILLIS) {
+            RestorePoint point = RestorePoint.find(folder(), OptionalLong.empty(), RestorePoint.Workers.ONE);
+            assertEquals(120, cutsOf(point, "left").findFirst().orElseThrow().nextOffset());
+            cluster.run(4 * ArchivedCluster.INTERVAL_MILLIS);
+        }
+    }
 
-        assertEquals(120, cutsOf(point, "left").findFirst().orElseThrow().nextOffset());
+    @Test
+    @DisplayName("takes no later manifest in place of lost packs, although the last receipt names its entries")
+    void lostPackBeforeSlowReceipt() {
+        KeyedTopic table = new KeyedTopic(cluster, KeyedTopic.EAGER);
+        archived.awaitReceipt();
+        long millis = cluster.currentTimeMillis();
+        cluster.run(3_000);
+        cluster.append(CompactedTopic.TABLE, KeyedTopic.batch(1, 0, 0, "later=1"));
+        table.awaitSwept();
+        archived.awaitReceipt();
+        ArchivedLog log = cutsOf(at(folder(), millis), CompactedTopic.TABLE.topic())
+                .findFirst()
+                .orElseThrow()
+                .log();
+        log.shelf()
+                .delete(log.packsByFirstIndex(0).stream()
+                        .filter(pack -> pack.at().firstIndex() == 1)
+                        .map(ArchivedLog.Item::name)
+                        .toList());
+
+        assertThrows(RecoveryRefusedException.class, () -> at(afterSlowRound(millis), millis));
+    }
+
+    /** The folder, as if the round of its last receipt had begun at this time. */
+    private Folder afterSlowRound(long millis) {
+        Folder real = folder();
+        Receipt last = real.receipts().get(real.receipts().size() - 1);
+        Receipt slow = new Receipt(last.number(), last.random(), millis);
+        BucketShelf shelf = Receipt.shelfOf(archived.bucket, real.id());
+        archived.bucket.copy(shelf.keyOf(last.name()), shelf.keyOf(slow.name()));
+        return new Folder(
+                archived.bucket,
+                real.id(),
+                List.of(real.receipts().get(0), slow),
+                real.last().toBuilder().setUntilMs(millis).build());
     }
 
     @Test
