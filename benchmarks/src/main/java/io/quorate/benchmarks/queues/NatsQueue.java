@@ -7,6 +7,7 @@ import io.nats.client.Connection;
 import io.nats.client.JetStream;
 import io.nats.client.JetStreamApiException;
 import io.nats.client.JetStreamManagement;
+import io.nats.client.JetStreamOptions;
 import io.nats.client.JetStreamSubscription;
 import io.nats.client.Message;
 import io.nats.client.Nats;
@@ -140,7 +141,13 @@ final class NatsQueue implements WorkQueue {
 
     @Override
     public void delete() throws Exception {
-        management.deleteStream(name);
+        // The default timeout of 2 s is too short for a large stream.
+        connections
+                .get(0)
+                .jetStreamManagement(JetStreamOptions.builder()
+                        .requestTimeout(Contender.PATIENCE)
+                        .build())
+                .deleteStream(name);
         for (Connection connection : connections) {
             connection.close();
         }
