@@ -127,6 +127,13 @@ public final class ClusterChecker {
         onGroup(groupId, replicas);
     }
 
+    /** The committed batches of the audit log and of dead letters. */
+    public List<LogEntry> nodeRecords() {
+        return writtenByNodes.stream()
+                .flatMap(groupId -> oracle(groupId).records().stream())
+                .toList();
+    }
+
     /** Such a partition may get records before it is registered. Clients write only to groups that are. */
     private boolean isWrittenByNodes(long groupId) {
         return writtenByNodes.contains(groupId) || (hasNodeRecords && !voters.containsKey(groupId));

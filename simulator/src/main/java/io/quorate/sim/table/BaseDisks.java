@@ -21,6 +21,7 @@ import io.quorate.sim.machine.MachineDisk;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.SimulatedPartition;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -192,6 +193,13 @@ final class BaseDisks {
         return Optional.empty();
     }
 
+    /** A dead letter is a record of another topic, so it stays when its original is erased. */
+    private boolean isInLetter(String value) {
+        return clients.checker().nodeRecords().stream()
+                .anyMatch(batch ->
+                        new String(batch.payload().toByteArray(), StandardCharsets.ISO_8859_1).contains(value + ".."));
+    }
+
     private Optional<String> findErasedValue() {
         TableOracle table = oracle.table().orElseThrow();
         Set<String> erased = new TreeSet<>();
@@ -208,6 +216,7 @@ final class BaseDisks {
                     .map(MatchResult::group)
                     // Only an operator deletes a log that is set aside.
                     .filter(value -> erased.contains(value) && !file.toString().contains("/set-aside/"))
+                    .filter(value -> file.toString().contains("/groups/" + groupId + "/") || !isInLetter(value))
                     .limit(1)
                     .forEach(value ->
                             found.add("has the replaced value " + value + " in " + file + " on " + node.id())));
