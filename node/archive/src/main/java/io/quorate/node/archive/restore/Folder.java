@@ -196,9 +196,11 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
                 .map(receipt -> receipt.get(Receipt.shelfOf(bucket, id)));
     }
 
-    /** The oldest receipt, if it was written by the time of the last one. Its entries are then earlier too, whatever their stamps. */
+    /** The oldest intact receipt, if it was written by the time of the last one. Its entries are earlier too, whatever their stamps. */
     Optional<ArchiveReceipt> receiptFromPast() {
-        return Intact.read(() -> receipts.get(0).get(Receipt.shelfOf(bucket, id)))
+        return receipts.stream()
+                .flatMap(receipt -> contentOf(receipt).stream())
+                .findFirst()
                 .filter(oldest -> oldest.getWrittenMs() <= untilMillis());
     }
 

@@ -437,7 +437,10 @@ final class Archiver {
 
     private Optional<Runnable> fullPack(ArchiveManifest before, Consumer<ArchiveManifest> then) {
         long snapshotIndex = replica.upkeep().snapshotIndex();
-        return FullPack.ifDue(leader, source, before, node.packBytes())
+        // Only a draft packs a compacted topic. If it went further than it must, compaction would never reach its
+        // floor.
+        long enoughIndex = source.isCompacted() ? draftIndex : Long.MAX_VALUE;
+        return FullPack.ifDue(leader, source, before, node.packBytes(), enoughIndex)
                 .filter(pack -> snapshotIndex != unfitSnapshotIndex)
                 .map(pack -> () -> pack.start(
                         source.log().outcomesFrom(before.base().floor()),

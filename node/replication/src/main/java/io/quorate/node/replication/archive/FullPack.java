@@ -32,8 +32,13 @@ final class FullPack {
         this.ends = ends;
     }
 
-    /** Empty unless a segment can be packed. A pack takes as many as fit, and more if a snapshot was skipped. */
-    static Optional<FullPack> ifDue(Leadership leader, ArchivedReplica source, ArchiveManifest before, long packBytes) {
+    /**
+     * Empty unless a segment can be packed. A pack takes as many as fit, and more if a snapshot was skipped.
+     *
+     * @param enoughIndex no segment after the one with this index fits
+     */
+    static Optional<FullPack> ifDue(
+            Leadership leader, ArchivedReplica source, ArchiveManifest before, long packBytes, long enoughIndex) {
         Replica replica = source.replica();
         List<Long> ends = new ArrayList<>();
         long bytes = 0;
@@ -46,7 +51,9 @@ final class FullPack {
             if (segment.lastIndex() > before.snapshotIndex()
                     && segment.nextOffset() >= before.base().floor()) {
                 bytes += segment.bytes();
-                ends.add(bytes <= packBytes ? 0 : ends.size(), segment.nextOffset());
+                ends.add(
+                        bytes <= packBytes && segment.baseIndex() <= enoughIndex ? 0 : ends.size(),
+                        segment.nextOffset());
             }
         }
         return ends.isEmpty() || before.base().isFull()

@@ -60,7 +60,7 @@ final class AnswerBudget {
                         Refusal.Reason.OVERLOADED,
                         "the leader has " + bytes + " bytes of records whose locks wait for their commit, the limit is "
                                 + MAX_BYTES
-                                + ", and half of that for one partition; ask again, and look at quorate cluster status if it lasts")
+                                + ", and a partition gets half of what the others leave; ask again, and look at quorate cluster status if it lasts")
                 .retryAfter(RETRY_MILLIS);
     }
 }

@@ -291,26 +291,41 @@ class BucketCheckTest {
     @Test
     @DisplayName("takes a sweep into the backup although it ends below the packs from before the topic was compacted")
     void sweepBelowFullPacks() {
-        create(1, CheckedBucket.NEVER, TopicSettings.DEFAULT);
-        checked.write(70);
-        cluster.run(120_000);
-        checked.write(70);
-        checked.settle();
-        long archivedFloor = checked.log().newestManifest().base().floor();
-
-        checked.alter(TopicSettings.DEFAULT
+        // Only a compacted topic seals small segments, of which several fit into one pack.
+        TopicSettings compacted = TopicSettings.DEFAULT
                 .compacted()
-                .with(TopicSetting.MIN_COMPACTION_LAG_MS, 110_000L)
-                .asChange());
+                .with(TopicSetting.SEGMENT_MS, 1_000L)
+                .with(TopicSetting.MIN_COMPACTION_LAG_MS, 900_000L);
+        create(1, CheckedBucket.NEVER, compacted);
+        checked.write(70);
+        cluster.run(200_000);
+        writeSmallSegments();
+        checked.alter(TopicSettings.Change.NONE.with(TopicSetting.COMPACTION, "off"));
+        cluster.run(10_000);
+        long archivedFloor = checked.log().newestManifest().base().floor();
+        checked.alter(TopicSettings.Change.NONE.with(TopicSetting.COMPACTION, "on"));
+        writeSmallSegments();
+
+        checked.alter(
+                compacted.with(TopicSetting.MIN_COMPACTION_LAG_MS, 190_000L).asChange());
         checked.topic.await(
                 "a sweep", () -> checked.topic.base(cluster.node(1)).manifest().sweptOffset() > 0);
         checked.settle();
         checked.settle();
 
         long swept = checked.topic.base(cluster.node(1)).manifest().sweptOffset();
-        assertTrue(swept < archivedFloor);
+        assertTrue(swept < archivedFloor, swept + " is not below " + archivedFloor);
         assertEquals(swept, checked.log().newestManifest().base().sweptOffset());
+        assertEquals(
+                archivedFloor, checked.log().newestManifest().base().floor(), "compaction must be able to catch up");
         checked.assertRestores("without the replaced values");
+    }
+
+    private void writeSmallSegments() {
+        for (int segment = 0; segment < 3; segment++) {
+            checked.write(1);
+            cluster.run(10_000);
+        }
     }
 
     @Test
