@@ -107,6 +107,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     /** The keys of the objects that were spoilt at their upload, and are not mended. */
     private final Set<String> neverIntact = new TreeSet<>();
 
+    /** The ids of the deleted groups whose folders a node has begun to empty. */
+    private final Set<String> expired = new TreeSet<>();
+
     private long untilMillis;
     private int receipts;
     private boolean hasDeleted;
@@ -233,18 +236,28 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         boolean isRepair = bucket.wasSpoilt(key.replace(".damaged", ""));
         if (!isWrite && !isRepair) {
             checkSuccessorOf(key);
-        }
-        if (!isWrite
-                && !isRepair
-                && !manifests.mayDelete(shelf, node)
-                && folder != 0
-                && isOfLiveGroup(shelf, lastReceipt())) {
-            fail(Violation.of(
-                    Invariant.MANIFESTS_FORM_ONE_LINE, "n%d deletes %s, but has written no manifest there", node, key));
+            checkDeleter(node, key);
         }
         if (closed.contains(key.substring(0, key.indexOf('/') + 1))) {
             fail(Violation.of(Invariant.LIFE_KEEPS_TO_ITS_FOLDER, "n%d writes or deletes %s", node, key));
         }
+    }
+
+    private void checkDeleter(int node, String key) {
+        BucketShelf shelf = shelfOf(key);
+        if (folder == 0 || shelf.group().equals(BucketShelf.RECEIPTS)) {
+            return;
+        }
+        if (!isOfLiveGroup(shelf, lastReceipt())) {
+            expired.add(shelf.group());
+        } else if (!manifests.mayDelete(shelf, node)) {
+            fail(Violation.of(
+                    Invariant.MANIFESTS_FORM_ONE_LINE, "n%d deletes %s, but has written no manifest there", node, key));
+        }
+    }
+
+    boolean hasExpired(long groupId) {
+        return expired.contains(Long.toString(groupId));
     }
 
     /** Damages or loses an object before any node can have read it. */

@@ -115,7 +115,7 @@ final class BucketRot {
                 .filter(SimulatedNode::isInService)
                 .flatMap(node -> node.api().map(api -> api.view()).stream())
                 .flatMap(view -> view.ofServices().getArchive().getDamageList().stream()
-                        .filter(fault -> !isOfDeletedReplica(fault, view)))
+                        .filter(fault -> !isOfExpiredFolder(fault, view)))
                 .toList();
         if (!bucket.hasRotted()) {
             // With wrong clocks, the nodes disagree about the times that have expired.
@@ -142,9 +142,10 @@ final class BucketRot {
     }
 
     /** A node that is cut off may lead a deleted partition until its folder has expired. It then rightly misses those objects. */
-    private boolean isOfDeletedReplica(ArchiveDamage fault, ClusterView view) {
+    private boolean isOfExpiredFolder(ArchiveDamage fault, ClusterView view) {
         return view.localGroups().stream()
                 .anyMatch(group -> clients.checker().isGone(group.groupId())
+                        && checker.hasExpired(group.groupId())
                         && fault.getPartition().equals(group.topic() + "/" + group.partition()));
     }
 
