@@ -9,7 +9,6 @@ import io.quorate.node.api.EventKind;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
-import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.time.ClusterClock;
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -63,7 +61,7 @@ final class Archiver {
     private final Vouches vouches;
     private final Rebase rebase;
     private final FolderCheck check;
-    private final Deletion deletion;
+    private final ManifestExpiry expiry;
     private final PackJoin join;
     private final Runnable turn;
 
@@ -98,13 +96,6 @@ final class Archiver {
     /** No full pack could be made while this was the newest snapshot. */
     private long unfitSnapshotIndex = -1;
 
-    private boolean mayHaveObsolete;
-    private String lastDeletedBy = "";
-    private long lastDeletedMillis;
-
-    /** The obsolete packs that the last deletion has left, because the replica's base still named them. */
-    private Set<StepName> spared = Set.of();
-
     /** True from the request for the node's turn to the end of the step, or of the pause after a failure. */
     private boolean isBusy;
 
@@ -121,7 +112,7 @@ final class Archiver {
         this.vouches = new Vouches(leader, replica);
         this.rebase = new Rebase(leader, replica, node.setup().intervalMillis());
         this.check = new FolderCheck(node, this, leader, source);
-        this.deletion = new Deletion(node, leader, replica, check);
+        this.expiry = new ManifestExpiry(node, leader, source, check);
         this.join = new PackJoin(node, leader, source, check);
         this.turn = () ->
                 replica.context().loop().execute(() -> next().orElse(this::end).run());
@@ -132,7 +123,7 @@ final class Archiver {
     }
 
     Optional<ArchiveTrouble> trouble() {
-        return trouble.or(deletion::trouble).or(check::trouble);
+        return trouble.or(expiry::trouble).or(check::trouble);
     }
 
     Optional<String> warning() {
@@ -285,7 +276,7 @@ final class Archiver {
     void stop() {
         node.turns().leave(turn);
         check.stop();
-        deletion.stop();
+        expiry.stop();
     }
 
     private void enterIfDue() {
@@ -380,7 +371,7 @@ final class Archiver {
                     manifest = found.get();
                     archivedIndex = own.reachFrom(manifest.snapshotIndex());
                     tailPacks = own.packsByFirstIndex(manifest.snapshotIndex()).size();
-                    mayHaveObsolete = !all.obsoleteAfter(manifest).isEmpty();
+                    expiry.onListed(all, manifest);
                     if (!all.items().isEmpty() || replica.base().floor() > 0) {
                         check.soon();
                     }
@@ -554,50 +545,26 @@ final class Archiver {
         archivedIndex = Math.max(archivedIndex, next.snapshotIndex());
         manifest = next;
         isUsed = true;
-        mayHaveObsolete = true;
         draft = Optional.empty();
         isRenewalWanted = false;
+        expiry.onManifest();
         rebase.onManifest();
         check.onManifest();
         succeed();
     }
 
-    /** The newest of the manifest and its ancestors that has expired, unless a deletion by it has nothing left to do. */
     private Optional<ArchiveManifest.Ancestor> expired() {
-        long before = node.expiredBefore();
-        return manifest.lineage().stream()
-                .filter(each -> mayHaveObsolete && each.madeMillis() < before)
-                // A restore cannot use it until then. The times say the same only while the clocks agree.
-                .filter(each -> each.lastIndex() <= archivedIndex)
-                .reduce((older, newer) -> newer)
-                .filter(each ->
-                        !each.name().equals(lastDeletedBy) || (!spared.isEmpty() && !held().containsAll(spared)));
+        return expiry.expired(manifest, archivedIndex);
     }
 
     private Optional<Runnable> deletion() {
-        boolean mayDelete = isUsed
-                && !deletion.isBusy()
-                && !check.isLatestFlawed()
-                && Math.abs(time.millis() - lastDeletedMillis) >= node.setup().deletionMillis();
+        boolean mayDelete = isUsed && expiry.mayDelete();
         return expired()
                 .filter(oldest -> mayDelete && source.sharesBaseWithAll())
-                .map(oldest -> () -> delete(oldest.name()));
-    }
-
-    /** Every later base descends from the one that all members hold now, or takes its packs from a later manifest. */
-    private Set<StepName> held() {
-        Set<StepName> held = new TreeSet<>();
-        replica.base().manifest().packs().forEach(pack -> pack.location().ifPresent(at -> held.add(at.step())));
-        return held;
-    }
-
-    private void delete(String oldest) {
-        lastDeletedMillis = time.millis();
-        deletion.begin(oldest, held(), left -> {
-            lastDeletedBy = oldest;
-            spared = left;
-        });
-        succeed();
+                .map(oldest -> () -> {
+                    expiry.deleteBy(oldest);
+                    succeed();
+                });
     }
 
     // ---- the end of a step
