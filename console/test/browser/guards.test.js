@@ -159,7 +159,22 @@ describe('the retention of a topic', () => {
     await field.fill('');
     await carryOut(open);
 
-    assert.deepEqual((await cluster.call(`GET /v1/topics/${name}`)).topic.settings, {});
+    assert.deepEqual((await cluster.call(`GET /v1/topics/${name}?maxStalenessMs=0`)).topic.settings, {});
+  });
+
+  inBrowser('is shown after its change, also by a node that lags until it is asked to catch up', async page => {
+    const name = await fixture('', {'retention.ms': '7d'});
+    const stale = await cluster.call(`GET /v1/topics/${name}`);
+    const open = await begin(page, 'topics/% > Change > Keep records for=9d', name);
+    let lags = true;
+    await page.route(url => url.pathname === `/v1/topics/${name}`, route => {
+      lags &&= !route.request().url().endsWith('maxStalenessMs=0');
+      return lags && !isChange(route.request()) ? route.fulfill({json: stale}) : route.fallback();
+    });
+
+    await carryOut(open);
+
+    await see(table(page, 'Settings'), '9d');
   });
 
   inBrowser('gets a warning if the policy gives it no effect', async page => {

@@ -1,8 +1,9 @@
 // One topic: its figures, partitions and settings, and the changes to it.
+import {call} from '../core/api.js';
 import {quorate} from '../core/commands.js';
 import {about, bytes, count, duration, plural} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
-import {query} from '../core/query.js';
+import {query, refresh} from '../core/query.js';
 import {go, link} from '../core/router.js';
 import {withoutEffect} from '../core/settings.js';
 import {DURATION, limit, problemOfLimit, SIZE, written} from '../core/units.js';
@@ -251,7 +252,11 @@ function alter(described) {
       replicas: changed(value('replicas'), replicationFactor),
       set: givenSettings(value, present).map(setting => setting.join('=')),
     }),
-    done: () => `Changed the topic ${topic}.`,
+    done: () => {
+      // The metadata leader has answered, and this node may lack the change yet. The call waits until it has it.
+      call('GET /v1/topics/{topic}', {topic, maxStalenessMs: '0'}).then(refresh, refresh);
+      return `Changed the topic ${topic}.`;
+    },
     warnings: (answer, value) => withoutEffect(givenSettings(value, present).map(([name]) => name), answer.topic?.settings, own),
   });
 }
