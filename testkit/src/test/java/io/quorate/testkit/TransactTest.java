@@ -220,23 +220,40 @@ class TransactTest {
 
     @Test
     @DisplayName("is fenced for good by another producer with its id")
-    void fenced() {
-        assertAborted(
-                Kind.PRODUCER_FENCED,
-                false,
-                () -> producer.transact(tx -> {
-                    tx.send(name, 0, record("zombie")).join();
-                    try (TransactionalProducer successor = client.transactionalProducer(name)) {
-                        successor.transact(next -> next.send(name, 0, record("successor")));
-                    }
-                }));
-        Executable again = () -> producer.transact(tx -> tx.send(name, 1, record("again")));
-        assertAborted(Kind.PRODUCER_FENCED, false, again);
-        String text = assertThrows(QuorateException.class, again).getMessage();
-        assertTrue(text.startsWith("the transaction of 'fenced' was not run: transactional id"), text);
-        assertTrue(text.endsWith("stop this one, or give it an id of its own"), text);
+    void fenced(TestInfo test) {
+        // On the shared cluster, the coordinator may move back to a node that an earlier test has killed.
+        try (TestCluster single = TestCluster.start(1)) {
+            producer.close();
+            topicAndProducer(single, test);
+            assertAborted(Kind.PRODUCER_FENCED, false, () -> producer.transact(this::sendAndLoseTheId));
+            Executable again = () -> producer.transact(tx -> tx.send(name, 1, record("again")));
+            assertAborted(Kind.PRODUCER_FENCED, false, again);
+            String text = assertThrows(QuorateException.class, again).getMessage();
+            assertTrue(text.startsWith("the transaction of 'fenced' was not run: transactional id"), text);
+            assertTrue(text.endsWith("stop this one, or give it an id of its own"), text);
 
-        assertEquals(List.of("successor"), readAll());
+            assertEquals(List.of("successor"), readAll());
+        }
+    }
+
+    @Test
+    @DisplayName("that is fenced and has to repeat its commit calls the outcome unknown")
+    void fencedAtRepeat() {
+        QuorateException thrown = assertThrows(
+                QuorateException.class,
+                () -> producer.transact(tx -> {
+                    sendAndLoseTheId(tx);
+                    coordinator().pause();
+                }));
+
+        assertEquals(List.of(Kind.PRODUCER_FENCED, Outcome.UNKNOWN), List.of(thrown.kind(), thrown.outcome()));
+    }
+
+    private void sendAndLoseTheId(Transaction tx) {
+        tx.send(name, 0, record("zombie")).join();
+        try (TransactionalProducer successor = client.transactionalProducer(name)) {
+            successor.transact(next -> next.send(name, 0, record("successor")));
+        }
     }
 
     @Test
