@@ -208,8 +208,8 @@ public final class TransactionRunner implements TransactionalProducer {
         try {
             refusal = sendCommit(attempts);
         } catch (RuntimeException failure) {
-            // A coordinator that steps down may refuse a commit that it has decided, and the next one may know only the
-            // successor's transaction. So a refusal as fenced is sure only for the first attempt.
+            // An earlier attempt may have decided the commit, and the coordinator may now know only the successor's
+            // transaction. So a refusal as fenced is sure only for the first attempt.
             if (failure instanceof QuorateException fenced
                     && fenced.kind() == Kind.PRODUCER_FENCED
                     && attempts.get() == 1) {

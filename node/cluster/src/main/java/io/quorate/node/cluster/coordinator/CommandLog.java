@@ -193,6 +193,11 @@ public final class CommandLog<C, E> {
                 .retryAfter(RETRY_MILLIS);
     }
 
+    /** See {@link Proposals#leadershipLost}. */
+    public Refusal leadershipLost() {
+        return proposals.leadershipLost();
+    }
+
     private void keep(List<Waiting<C, E>> batch, List<Result<E>> results) {
         for (int i = 0; i < batch.size(); i++) {
             applied.add(new Applied<>(

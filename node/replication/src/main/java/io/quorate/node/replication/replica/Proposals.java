@@ -134,7 +134,8 @@ public final class Proposals<R> {
         open.forEach(answer -> answer.accept(new Result.Refused<>(leadershipLost())));
     }
 
-    private Refusal leadershipLost() {
+    /** The refusal for a request that may have had its effect. */
+    public Refusal leadershipLost() {
         return Refusal.of(
                         Reason.LEADERSHIP_LOST,
                         "the leadership of " + label() + " ended before the outcome was known: the change may or may"

@@ -106,14 +106,39 @@ class TransactionRacesTest {
     }
 
     @Test
+    @DisplayName("that loses its leadership after it has decided a commit does not say that the request had no effect")
+    void deposedAfterDecision() {
+        cluster.awaitLastingLeaders();
+        TransactionalWriter clerk = writerWhoseCoordinatorIsNot(cluster.leader(orders));
+        clerk.write(orders, "a=1");
+        VirtualNode coordinator = clerk.coordinator();
+        long groupId = VirtualCluster.marks(cluster.leader(orders), orders).groupId();
+        cluster.network()
+                .dropTo((to, message) -> message instanceof PeerMessage.ForGroup raft && raft.groupId() == groupId);
+        Answer<ProducerEpoch> commit = new Answer<>();
+        VirtualCluster.valueOf(coordinator.api().service(TransactionApi.class))
+                .commit(clerk.name, clerk.producer, commit::take);
+        cluster.run(50);
+
+        cluster.network().isolate(coordinator.id());
+        cluster.await("the answer", commit::isThere);
+
+        assertEquals(Reason.LEADERSHIP_LOST, commit.refusal().reason());
+    }
+
+    private TransactionalWriter writerWhoseCoordinatorIsNot(VirtualNode node) {
+        return IntStream.range(0, 100)
+                .mapToObj(number -> new TransactionalWriter(cluster, "clerk-" + number))
+                .filter(each -> each.coordinator() != node)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
     @DisplayName("whose registry lags does not take a new partition for a deleted one")
     void laggingRegistry() {
         cluster.awaitLastingLeaders();
-        TransactionalWriter lagging = IntStream.range(0, 100)
-                .mapToObj(number -> new TransactionalWriter(cluster, "clerk-" + number))
-                .filter(each -> each.coordinator() != cluster.metadataLeader())
-                .findFirst()
-                .orElseThrow();
+        TransactionalWriter lagging = writerWhoseCoordinatorIsNot(cluster.metadataLeader());
         VirtualNode coordinator = lagging.coordinator();
         cluster.network()
                 .dropTo((to, message) -> coordinator.id().equals(to)

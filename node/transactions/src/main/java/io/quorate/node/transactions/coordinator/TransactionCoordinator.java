@@ -306,8 +306,11 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
         }
     }
 
+    /** The command is applied, so a refusal must not say that the request had no effect. */
     private void answerAfterEnding(String name, ProducerEpoch next, Consumer<Result<ProducerEpoch>> answer) {
-        afterEnding(name, answer, () -> answer.accept(new Result.Ok<>(next)));
+        Consumer<Result<ProducerEpoch>> refuse =
+                refused -> answer.accept(refused.mapRefusal(why -> stopped ? log.leadershipLost() : why));
+        afterEnding(name, refuse, () -> answer.accept(new Result.Ok<>(next)));
     }
 
     private void makeRoom(String name) {
