@@ -2,7 +2,9 @@
 package io.quorate.cli.archive;
 
 import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.Pause;
+import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
@@ -17,6 +19,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.api.GroupDescription;
 import io.quorate.node.groups.api.GroupOffsets;
+import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.server.IsolatedNode;
 import io.quorate.node.text.TimeSpan;
 import io.quorate.wire.InvalidBatchException;
@@ -155,10 +158,23 @@ final class NodeReader {
             atBucket += why.reason() == Refusal.Reason.ARCHIVE_UNAVAILABLE ? 1 : 0;
             boolean mayPass = why.retryMayHelp(true) || why.reason() == Refusal.Reason.TRIMMED;
             if (!mayPass || atBucket == ATTEMPTS_AT_BUCKET || isLate(begin)) {
-                throw new UnreadableException(why.message());
+                throw failureOf(why);
             }
             Pause.millis(Math.max(PAUSE_MILLIS, why.retryAfterMillis()));
         }
+    }
+
+    /** A store that throttles or refuses reads says nothing about the backup. */
+    static RuntimeException failureOf(Refusal why) {
+        if (why.reason() == Refusal.Reason.ARCHIVE_UNAVAILABLE) {
+            ArchiveTrouble.Kind kind =
+                    ArchiveTrouble.Kind.valueOf(why.metadata().getOrDefault("cause", "ABSENT"));
+            CliException error = BucketOptions.errorOf(new BucketException(kind, "the bucket", why.message(), null));
+            if (error.exitCode() != ExitCode.UNHEALTHY) {
+                return error;
+            }
+        }
+        return new UnreadableException(why.message());
     }
 
     private <T> Result<T> askOnce(BiConsumer<NodeApi, Consumer<Result<T>>> request) {
