@@ -55,7 +55,8 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
         });
     }
 
-    static Optional<Folder> read(Bucket bucket, long id, Consumer<StorageException> onFault) {
+    /** @param onFault hears of each fault by which the folder ends earlier, or is empty */
+    public static Optional<Folder> read(Bucket bucket, long id, Consumer<StorageException> onFault) {
         BucketShelf shelf = Receipt.shelfOf(bucket, id);
         List<Receipt> all = Receipt.list(shelf, 0);
         // A cluster claims its folder with a receipt before it writes anything else, and may have done so just now.

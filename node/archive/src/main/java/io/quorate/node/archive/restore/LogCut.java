@@ -194,8 +194,7 @@ final class LogCut {
         long needed = vouched.map(ArchivedEnd::getIndex).orElseGet(() -> knownEndOf(listed));
         hasMore = listed.highestIndex() > needed;
         // By a clock that is ahead, the unread entries may belong to a transaction that had committed by the time.
-        boolean mayLackCauses = ofTail.isPresent() && reach < needed && mayBeCause();
-        if (reach < index || (reach < needed && stampMillis <= atMillis) || mayLackCauses) {
+        if (reach < index || (reach < needed && mayBeCause())) {
             Optional<StorageException> fault = ofStart.or(() -> ofTail);
             if (!terms.takesShortLogs()) {
                 throw ofStart.or(() -> ofTail.filter(BucketException.class::isInstance))
@@ -259,7 +258,7 @@ final class LogCut {
 
     private RecoveryRefusedException refusal(ArchivedLog log, long reach, Optional<StorageException> fault) {
         List<String> times = new ArrayList<>();
-        long wholeMillis = stampMillis - (fault.isPresent() ? Receipt.SKEW_MILLIS : 0);
+        long wholeMillis = stampMillis - Receipt.SKEW_MILLIS;
         if (wholeMillis > folder.fromMillis()) {
             times.add("before " + Instant.ofEpochMilli(wholeMillis));
         }

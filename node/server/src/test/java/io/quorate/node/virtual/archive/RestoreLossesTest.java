@@ -675,6 +675,53 @@ class RestoreLossesTest {
     }
 
     @Test
+    @DisplayName("names a missing pack so soon after the time too")
+    void lossWithinSkew() {
+        found(1);
+        source.awaitReceipt();
+        append(LEDGER, 1);
+        source.cluster.run(100);
+        long millis = source.cluster.currentTimeMillis() - 50;
+        append(LEDGER, 9);
+        awaitFullPack();
+        ArchivedLog log = source.log(
+                VirtualCluster.marks(source.cluster.leader(LEDGER), LEDGER).groupId());
+        long fullIndex = log.newestManifest().base().floorEntry().index();
+        log.shelf()
+                .delete(log.items().stream()
+                        .filter(item -> item.hasEntries() && item.at().lastIndex() > fullIndex)
+                        .map(ArchivedLog.Item::name)
+                        .toList());
+
+        assertTrue(refusal(Optional.of(millis)).getMessage().contains("ledger/0 lacks"));
+    }
+
+    @Test
+    @DisplayName("of a topic passes over the damaged last receipt of a former folder, unless the time needs that one")
+    void topicBeforeDamagedReceipt() {
+        found(1);
+        append(LEDGER, 2);
+        long earlier = source.awaitReceipt().getUntilMs();
+        source.awaitReceipt();
+        long last = source.awaitReceipt().getUntilMs();
+        String receipt = bucket.objects.keySet().stream()
+                .filter(key -> key.contains("/receipts/"))
+                .reduce((older, newer) -> newer)
+                .orElseThrow();
+        VirtualCluster cluster = restore(RestoreRequest.Reach.EXACT).machines().cluster;
+        flip(receipt, 20);
+        LongFunction<VirtualCluster.Answer<TopicRestore>> planAt = millis -> cluster.askMetadataLeader(
+                "a restore",
+                (leader, then) -> leader.restoreTopic(
+                        new TopicRestore.Request("ledger", "earlier", millis, TopicSettings.Change.NONE, true), then));
+
+        String plan = planAt.apply(earlier).value().plan().toString();
+
+        assertTrue(plan.contains("offsets: 2,") && plan.contains(receipt), plan);
+        assertTrue(planAt.apply(last - 1).refusal().message().contains(receipt));
+    }
+
+    @Test
     @DisplayName("of a topic to a time in a former folder does not need the registry in the present one")
     void topicBeforeDamagedRegistry() {
         found(1);

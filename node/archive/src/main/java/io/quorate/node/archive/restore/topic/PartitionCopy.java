@@ -202,7 +202,7 @@ final class PartitionCopy {
     }
 
     private boolean copyOriginal(Pack pack, Location to) {
-        return Folder.read(shelf.bucket(), restore.getSourceFolder())
+        return Folder.read(shelf.bucket(), restore.getSourceFolder(), ofReceipt -> {})
                 .flatMap(folder -> Substitutes.originalOf(folder, source, pack))
                 .filter(original -> copy(original, to))
                 .isPresent();

@@ -81,7 +81,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
             }
             try {
                 // No node deletes a former folder, so its topics would otherwise be a further choice for ever.
-                Optional<Folder> former = Folder.read(bucket, id)
+                Optional<Folder> former = readFormer(bucket, id, atMillis, doubts)
                         .filter(life -> !hasOne
                                 || untilMillis - life.untilMillis()
                                         <= present.last().getKeepMs());
@@ -108,6 +108,19 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         return all.isEmpty()
                 ? new Result.Refused<>(namesakes.unknown())
                 : new Result.Ok<>(of(request, all.get(0), doubts));
+    }
+
+    /** No node mends a former folder, so its damaged last receipts stop only a restore that needs them. */
+    private static Optional<Folder> readFormer(Bucket bucket, long id, long atMillis, List<String> doubts) {
+        List<StorageException> faults = new ArrayList<>();
+        Optional<Folder> former = Folder.read(bucket, id, faults::add);
+        if (!faults.isEmpty()) {
+            Folder shorter =
+                    former.filter(life -> atMillis <= life.untilMillis()).orElseThrow(() -> faults.get(0));
+            doubts.add("a former folder counts only until " + Instant.ofEpochMilli(shorter.untilMillis()) + ": "
+                    + faults.get(0).getMessage());
+        }
+        return former;
     }
 
     private static TopicPlan of(TopicRestore.Request request, Namesakes.Found found, List<String> doubts) {
