@@ -189,16 +189,27 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
         return ends;
     }
 
-    /** The last receipt from before the clocks were set back, if they have not caught up. It covers no more than the newest. */
-    Optional<ArchiveReceipt> receiptFromFuture() {
-        return receipts.stream()
-                .filter(receipt -> receipt.untilMillis() > untilMillis() + ClusterClock.DIFFERENCE_MILLIS)
-                .reduce((older, newer) -> newer)
-                .map(receipt -> receipt.get(Receipt.shelfOf(bucket, id)));
-    }
-
-    /** The oldest intact receipt, if it was written by the time of the last one. Its entries are earlier too, whatever their stamps. */
-    Optional<ArchiveReceipt> receiptFromPast() {
+    /**
+     * A receipt that came before the time of the last one, as late as is certain. Its entries are earlier too, whatever their stamps.
+     * Just after the clocks were set back, only the last receipt from before shows that. Its damage is then thrown.
+     */
+    Optional<ArchiveReceipt> earlierReceipt() {
+        // With this margin, it changes no cut while the clocks are right.
+        long certainMillis = untilMillis() - Receipt.SKEW_MILLIS;
+        for (int place = receipts.size() - 1; place >= 0; place--) {
+            Receipt receipt = receipts.get(place);
+            if (receipt.untilMillis() > untilMillis() + ClusterClock.DIFFERENCE_MILLIS) {
+                return Optional.of(receipt.get(Receipt.shelfOf(bucket, id)));
+            }
+            Optional<ArchiveReceipt> inTime = Optional.of(receipt)
+                    .filter(named -> named.untilMillis() <= certainMillis)
+                    .flatMap(this::contentOf)
+                    .filter(content -> content.getWrittenMs() <= certainMillis);
+            if (inTime.isPresent()) {
+                return inTime;
+            }
+        }
+        // A short archive.keep may leave none before the margin.
         return receipts.stream()
                 .flatMap(receipt -> contentOf(receipt).stream())
                 .findFirst()

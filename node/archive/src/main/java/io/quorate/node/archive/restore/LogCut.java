@@ -69,7 +69,7 @@ final class LogCut {
     private final long atMillis;
     private final Optional<ArchivedEnd> vouched;
     private final Optional<ArchivedEnd> vouchedBefore;
-    private final long earlierIndex;
+    private final ArchivedEnd earlierEnd;
     private final PlanMemory memory;
 
     /** A later stamp within the receipt's entries comes from a wrong clock. */
@@ -101,7 +101,7 @@ final class LogCut {
     /**
      * @param receipt the first that covers the time
      * @param vouchedBefore the end in an earlier receipt, if that one lacks the group
-     * @param earlierIndex up to this entry, a stamp after the time is from before the clocks were set back
+     * @param earlierEnd up to this entry, a stamp after the time is from before the clocks were set back
      */
     LogCut(
             Folder folder,
@@ -111,10 +111,10 @@ final class LogCut {
             Optional<ArchiveReceipt> receipt,
             Optional<ArchivedEnd> vouched,
             Optional<ArchivedEnd> vouchedBefore,
-            long earlierIndex,
+            ArchivedEnd earlierEnd,
             PlanMemory memory) {
         this.memory = memory;
-        this.earlierIndex = earlierIndex;
+        this.earlierEnd = earlierEnd;
         this.terms = terms;
         this.name = name;
         this.atMillis = atMillis;
@@ -302,8 +302,17 @@ final class LogCut {
         ArchiveManifest newest = log.manifestNear(Long.MAX_VALUE, endIndex);
         boolean wasSetBack = newest.wholeSinceMillis() > atMillis
                 || folder.receipts().stream().anyMatch(receipt -> receipt.untilMillis() > atMillis);
-        // Those receipts expire too. The oldest one then shows which entries came before the time.
-        return wasSetBack ? newest : log.manifestNear(Long.MAX_VALUE, Math.min(endIndex, earlierIndex));
+        // Those receipts expire too. A later one then shows which entries came before the time.
+        return wasSetBack
+                ? newest
+                : Optional.of(log.manifestNear(Long.MAX_VALUE, Math.min(endIndex, earlierEnd.getIndex())))
+                        .filter(manifest -> isEarlier(manifest.base().lastEntry()))
+                        .orElse(ArchiveManifest.NONE);
+    }
+
+    /** A break gives the indexes of an earlier receipt to later entries, but those have a higher generation. */
+    private boolean isEarlier(EntryId entry) {
+        return entry.index() <= earlierEnd.getIndex() && entry.term() <= earlierEnd.getTerm();
     }
 
     private boolean visit(LogEntry entry, Optional<Reader> reader) {
@@ -319,7 +328,7 @@ final class LogCut {
         visited = entry.id();
         // An entry that Raft has added, or that a wrong clock has stamped, counts as appended with the one before.
         boolean isStamped = entry.timestampMillis() > 0
-                && (entry.index() > earlierIndex || entry.timestampMillis() <= atMillis)
+                && (!isEarlier(entry.id()) || entry.timestampMillis() <= atMillis)
                 && !(isVouched && entry.timestampMillis() > latestMillis);
         stampMillis = isStamped ? entry.timestampMillis() : stampMillis;
         wrongMillis = isStamped ? wrongMillis : Math.max(wrongMillis, entry.timestampMillis());

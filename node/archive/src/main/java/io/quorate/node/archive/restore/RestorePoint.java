@@ -3,7 +3,6 @@ package io.quorate.node.archive.restore;
 
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
-import io.quorate.node.api.Breaks;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
@@ -127,8 +126,8 @@ public final class RestorePoint {
     /** By group id. */
     private final Map<Long, ArchivedEnd> ends = new TreeMap<>();
 
-    /** By group id: the entries up to this index were acknowledged before the time, although their stamps are later. */
-    private final Map<Long, Long> earlierIndexes = new TreeMap<>();
+    /** By group id: the entries up to this one were acknowledged before the time, even if their stamps are later. */
+    private final Map<Long, ArchivedEnd> earlierEnds = new TreeMap<>();
 
     private final Map<Long, GroupCut> cuts = new TreeMap<>();
     private final MetadataStateMachine registry;
@@ -156,18 +155,7 @@ public final class RestorePoint {
         this.terms = terms;
         this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(millis);
         receipt.ifPresent(found -> found.getEndsList().forEach(end -> ends.put(end.getGroupId(), end)));
-        if (millis == folder.untilMillis()) {
-            folder.receiptFromPast().ifPresent(found -> found.getEndsList().stream()
-                    .filter(this::isInHistory)
-                    .forEach(end -> earlierIndexes.put(end.getGroupId(), end.getIndex())));
-        }
-        if (millis == folder.untilMillis() || terms.isPastReceipt()) {
-            folder.receiptFromFuture().ifPresent(found -> found.getEndsList()
-                    .forEach(end -> earlierIndexes.put(end.getGroupId(), end.getIndex())));
-        }
-        if (terms.isPastReceipt() && millis >= folder.last().getWrittenMs()) {
-            folder.last().getEndsList().forEach(end -> earlierIndexes.put(end.getGroupId(), end.getIndex()));
-        }
+        earlierReceipt().ifPresent(found -> found.getEndsList().forEach(end -> earlierEnds.put(end.getGroupId(), end)));
         LogCut ofRegistry = cutOf(GroupName.METADATA);
         Groups groups = new Groups();
         ofRegistry.scan(Optional.of(groups));
@@ -190,7 +178,7 @@ public final class RestorePoint {
                                 receipt,
                                 Optional.empty(),
                                 endBefore(name),
-                                0,
+                                ArchivedEnd.getDefaultInstance(),
                                 memory)
                         : cutOf(name)));
         causes = new Causes(List.copyOf(logs.values()), folder.fromMillis(), workers);
@@ -222,10 +210,11 @@ public final class RestorePoint {
                 .toList();
     }
 
-    /** A break gives the indexes of an earlier receipt to later entries. */
-    private boolean isInHistory(ArchivedEnd earlier) {
-        ArchivedEnd end = ends.get(earlier.getGroupId());
-        return end != null && !Breaks.lieBetween(earlier.getTerm(), end.getTerm());
+    private Optional<ArchiveReceipt> earlierReceipt() {
+        if (terms.isPastReceipt() && millis >= folder.last().getWrittenMs()) {
+            return Optional.of(folder.last());
+        }
+        return millis == folder.untilMillis() || terms.isPastReceipt() ? folder.earlierReceipt() : Optional.empty();
     }
 
     private LogCut cutOf(GroupName name) {
@@ -241,7 +230,7 @@ public final class RestorePoint {
                 receipt,
                 end,
                 end.isPresent() ? Optional.empty() : endBefore(name),
-                earlierIndexes.getOrDefault(name.groupId(), 0L),
+                earlierEnds.getOrDefault(name.groupId(), ArchivedEnd.getDefaultInstance()),
                 memory);
     }
 

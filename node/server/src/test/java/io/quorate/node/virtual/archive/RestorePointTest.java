@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.internal.v1.TransactionOutcome;
 import io.quorate.internal.v1.TransactionalId;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.archive.receipts.Receipt;
@@ -29,14 +30,18 @@ import io.quorate.node.transactions.coordinator.TransactionReplay;
 import io.quorate.node.virtual.ArchivedCluster;
 import io.quorate.node.virtual.CompactedTopic;
 import io.quorate.node.virtual.KeyedTopic;
+import io.quorate.node.virtual.StoredFrame;
 import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.VirtualRecovery;
+import io.quorate.raft.log.EntryType;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -222,12 +227,7 @@ class RestorePointTest {
             cluster.trim(left, 10L * i).value();
             cluster.run(ArchivedCluster.KEEP_MILLIS / 4);
         }
-        long untilMillis = folder().untilMillis();
-        new VirtualRecovery(cluster).stopAll();
-        cluster.all().forEach(node -> node.setClockAhead(-1_000L * seconds));
-        cluster.all().forEach(VirtualNode::start);
-        cluster.awaitReady();
-        cluster.poll("a receipt", () -> folder().untilMillis() < untilMillis);
+        setClocksBack(seconds);
 
         // The receipts from before expire meanwhile.
         for (long waited = 0; waited < 2 * ArchivedCluster.KEEP_MILLIS; waited += 4 * ArchivedCluster.INTERVAL_MILLIS) {
@@ -235,6 +235,138 @@ class RestorePointTest {
             assertEquals(120, cutsOf(point, "left").findFirst().orElseThrow().nextOffset());
             cluster.run(4 * ArchivedCluster.INTERVAL_MILLIS);
         }
+    }
+
+    private void setClocksBack(int seconds) {
+        long untilMillis = folder().untilMillis();
+        new VirtualRecovery(cluster).stopAll();
+        cluster.all().forEach(node -> node.setClockAhead(-1_000L * seconds));
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.poll("a receipt", () -> folder().untilMillis() < untilMillis);
+    }
+
+    private static long endOf(RestorePoint point, TopicPartition partition) {
+        return cutsOf(point, partition.topic()).findFirst().orElseThrow().nextOffset();
+    }
+
+    private RestorePoint latest() {
+        return RestorePoint.find(folder(), OptionalLong.empty(), RestorePoint.Workers.ONE);
+    }
+
+    private String keyOf(Receipt receipt) {
+        return Receipt.shelfOf(archived.bucket, archived.state().getFolder()).keyOf(receipt.name());
+    }
+
+    private static Receipt lastOf(Folder folder) {
+        return folder.receipts().get(folder.receipts().size() - 1);
+    }
+
+    @ParameterizedTest(name = "by {0} s")
+    @ValueSource(ints = {30, 100})
+    @DisplayName(
+            "has the last records from before the clocks were set back, while they catch up and a receipt is lost or damaged:")
+    void receiptLostAfterSetBack(int seconds) {
+        for (int i = 0; i < 6; i++) {
+            cluster.run(ArchivedCluster.KEEP_MILLIS / 4);
+            writeSpaced(20);
+            cluster.trim(left, 20L * i).value();
+        }
+        // No entry with an earlier stamp follows this one.
+        assertNull(cluster.append(right, VirtualCluster.plain("last")).refusal);
+        setClocksBack(seconds);
+
+        for (long waited = 0; waited < 1_000L * seconds; waited += 2 * ArchivedCluster.INTERVAL_MILLIS) {
+            cluster.run(2 * ArchivedCluster.INTERVAL_MILLIS);
+            assertEquals(1, endOf(latest(), right), "with all receipts");
+            List<Receipt> receipts = folder().receipts();
+            Receipt furthest = Collections.max(receipts, Comparator.comparingLong(Receipt::untilMillis));
+            for (Receipt receipt : List.of(receipts.get(0), furthest, receipts.get(receipts.size() - 3))) {
+                withFaultsOf(keyOf(receipt), () -> {
+                    RestorePoint point = latest();
+                    assertEquals(List.of(120L, 1L), List.of(endOf(point, left), endOf(point, right)), receipt::name);
+                });
+            }
+        }
+    }
+
+    /** Runs the check while the object is lost, and while it is damaged. */
+    private void withFaultsOf(String key, Runnable check) {
+        byte[] intact = archived.bucket.objects.remove(key);
+        check.run();
+        archived.bucket.objects.put(key, new byte[intact.length]);
+        check.run();
+        archived.bucket.objects.put(key, intact);
+    }
+
+    @Test
+    @DisplayName(
+            "names the last receipt from before the clocks were set back, if that is damaged and no later one takes its place")
+    void damagedReceiptFromFuture() {
+        cluster.run(30_000);
+        setClocksBack(20);
+        String key = keyOf(Collections.max(folder().receipts(), Comparator.comparingLong(Receipt::untilMillis)));
+        archived.bucket.objects.compute(key, (same, intact) -> new byte[intact.length]);
+
+        StorageException refused = assertThrows(StorageException.class, this::latest);
+
+        assertTrue(refused.getMessage().contains(key), refused::getMessage);
+    }
+
+    private void appendInput(int records) {
+        for (int i = 0; i < records; i++) {
+            assertNull(cluster.append(input, VirtualCluster.plain("record")).refusal);
+        }
+        cluster.run(500);
+    }
+
+    /** The input goes on from a replica that has 5 of its 25 records. Returns the folder from before that break. */
+    private Folder breakInput() {
+        appendInput(5);
+        cluster.node(3).kill();
+        appendInput(20);
+        archived.awaitReceipt();
+        Folder before = folder();
+        for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
+            StoredFrame third = StoredFrame.killAndList(node, EntryType.RECORDS).get(2);
+            byte[] bytes = Arrays.copyOf(node.disk().contents(third.segment()), third.position() + 8192);
+            Arrays.fill(bytes, third.position(), bytes.length, (byte) 0xAA);
+            node.disk().plant(third.segment(), bytes);
+        }
+        cluster.all().forEach(VirtualNode::start);
+        cluster.run(20_000);
+        VirtualCluster.Answer<LostRecords> accepted = new VirtualCluster.Answer<>();
+        cluster.node(1).api().acceptLoss(input, Set.of(), accepted::take);
+        cluster.await("an answer", accepted::isThere);
+        accepted.value();
+        archived.awaitReceipt();
+        assertEquals(5, endOf(latest(), input));
+        return before;
+    }
+
+    @ParameterizedTest(name = "clocks set back by {0} s, past the receipt: {1}")
+    @CsvSource({"0, false", "0, true", "100, false"})
+    @DisplayName("has no later record, although a break has given it an index that an earlier receipt names:")
+    void indexesAfterBreak(int seconds, boolean isPastReceipt) {
+        Folder before = breakInput();
+        if (seconds > 0) {
+            setClocksBack(seconds);
+        }
+        cluster.awaitLastingLeaders();
+        cluster.run(3_000);
+        appendInput(2);
+        long millis = cluster.currentTimeMillis() - 1_000L * seconds;
+        cluster.run(3_000);
+        appendInput(3);
+        long endMillis = cluster.currentTimeMillis() - 1_000L * seconds;
+        cluster.poll("a receipt", () -> folder().untilMillis() > endMillis);
+
+        RestorePoint point = isPastReceipt
+                ? RestorePoint.ofTopicPastReceipt(before, input.topic(), millis, false)
+                : RestorePoint.find(
+                        afterSlowRound(lastOf(before), millis), OptionalLong.empty(), RestorePoint.Workers.ONE);
+
+        assertEquals(7, endOf(point, input));
     }
 
     @Test
@@ -257,20 +389,22 @@ class RestorePointTest {
                         .map(ArchivedLog.Item::name)
                         .toList());
 
-        assertThrows(RecoveryRefusedException.class, () -> at(afterSlowRound(millis), millis));
+        assertThrows(
+                RecoveryRefusedException.class,
+                () -> at(afterSlowRound(folder().receipts().get(0), millis), millis));
     }
 
-    /** The folder, as if the round of its last receipt had begun at this time. */
-    private Folder afterSlowRound(long millis) {
+    /** The folder, as if the round of its last receipt had begun at this time, and it had only one earlier receipt. */
+    private Folder afterSlowRound(Receipt earlier, long millis) {
         Folder real = folder();
-        Receipt last = real.receipts().get(real.receipts().size() - 1);
+        Receipt last = lastOf(real);
         Receipt slow = new Receipt(last.number(), last.random(), millis);
         BucketShelf shelf = Receipt.shelfOf(archived.bucket, real.id());
         archived.bucket.copy(shelf.keyOf(last.name()), shelf.keyOf(slow.name()));
         return new Folder(
                 archived.bucket,
                 real.id(),
-                List.of(real.receipts().get(0), slow),
+                List.of(earlier, slow),
                 real.last().toBuilder().setUntilMs(millis).build());
     }
 
