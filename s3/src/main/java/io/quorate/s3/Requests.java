@@ -143,6 +143,20 @@ final class Requests {
                         .apiCallTimeout(deadline));
     }
 
+    /** Google and Cloudflare demand the length of each PUT and POST, and the JDK sends one only with a body. */
+    static HttpExecuteRequest withBody(HttpExecuteRequest request) {
+        SdkHttpMethod method = request.httpRequest().method();
+        return request.contentStreamProvider().isPresent()
+                        || (method != SdkHttpMethod.PUT && method != SdkHttpMethod.POST)
+                ? request
+                : HttpExecuteRequest.builder()
+                        .request(request.httpRequest().toBuilder()
+                                .putHeader("Content-Length", "0")
+                                .build())
+                        .contentStreamProvider(InputStream::nullInputStream)
+                        .build();
+    }
+
     /** The library's client for the JDK's connections would copy each body, because it does not tell them its length. */
     private final class Http implements SdkHttpClient {
         @Override
@@ -169,20 +183,6 @@ final class Requests {
                         }
                     })
                     .prepareRequest(request);
-        }
-
-        /** Google and Cloudflare demand the length of each PUT and POST, and the JDK sends one only with a body. */
-        private static HttpExecuteRequest withBody(HttpExecuteRequest request) {
-            SdkHttpMethod method = request.httpRequest().method();
-            return request.contentStreamProvider().isPresent()
-                            || (method != SdkHttpMethod.PUT && method != SdkHttpMethod.POST)
-                    ? request
-                    : HttpExecuteRequest.builder()
-                            .request(request.httpRequest().toBuilder()
-                                    .putHeader("Content-Length", "0")
-                                    .build())
-                            .contentStreamProvider(InputStream::nullInputStream)
-                            .build();
         }
 
         @Override

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CopyObjectResponse;
 import software.amazon.awssdk.services.s3.model.CopyObjectResult;
@@ -180,6 +181,12 @@ final class S3Bucket implements Bucket {
                 prefix + key,
                 "cannot read",
                 s3 -> s3.headObject(head -> head.bucket(name).key(prefix + key)));
+        return warningsAbout(
+                object, () -> requests.send(prefix + key, "cannot read the lifecycle rules", this::expiresVersions));
+    }
+
+    /** @param expiresVersions is asked only if the object has a version */
+    static List<String> warningsAbout(HeadObjectResponse object, BooleanSupplier expiresVersions) {
         List<String> warnings = new ArrayList<>();
         if (Objects.toString(object.expiration(), "").contains("expiry-date")
                 || object.sdkHttpResponse()
@@ -188,8 +195,7 @@ final class S3Bucket implements Bucket {
             warnings.add(
                     "a lifecycle rule expires the objects, and with them records that the cluster needs; remove that rule");
         }
-        if (!Objects.toString(object.versionId(), "null").equals("null")
-                && !requests.send(prefix + key, "cannot read the lifecycle rules", this::expiresVersions)) {
+        if (!Objects.toString(object.versionId(), "null").equals("null") && !expiresVersions.getAsBoolean()) {
             warnings.add(
                     "the bucket keeps versions of deleted objects, so it grows for ever unless a lifecycle rule expires"
                             + " noncurrent versions and delete markers; this user sees no such rule");

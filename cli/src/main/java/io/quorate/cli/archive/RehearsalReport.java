@@ -2,6 +2,7 @@
 package io.quorate.cli.archive;
 
 import io.quorate.cli.base.Durations;
+import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.Table;
 import io.quorate.cli.output.TextBytes;
@@ -91,7 +92,11 @@ final class RehearsalReport {
         }
     }
 
-    synchronized boolean hasPassed() {
+    synchronized int exitCode() {
+        return hasPassed() ? ExitCode.OK : ExitCode.UNHEALTHY;
+    }
+
+    private boolean hasPassed() {
         return problems.isEmpty();
     }
 

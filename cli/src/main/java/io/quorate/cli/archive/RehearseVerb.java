@@ -131,7 +131,7 @@ final class RehearseVerb extends Verb {
             throw failure;
         }
         (output.isJson() ? List.of(Json.write(report.json())) : report.lines()).forEach(terminal()::println);
-        return report.hasPassed() ? ExitCode.OK : ExitCode.UNHEALTHY;
+        return report.exitCode();
     }
 
     private void rehearse() {
