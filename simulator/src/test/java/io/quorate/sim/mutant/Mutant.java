@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * <pre>
  *   title   a vote leaves before it is on disk
  *   breaks  VOTE_DURABLE_BEFORE_SENT             one of these invariants must fail; omitted for a harmless control
- *   fails   CLASS#METHOD                         instead of invariants: this test of a module of node must fail
+ *   fails   CLASS#METHOD                         instead of invariants: this test must fail
  *   by      core                                 the {@link Harness}; default: the whole cluster
  *   plot    STRANDED_LEADER                      the plot of all runs; without it and traits, each seed decides
  *   traits  SMALL FAST                           the hunt skips the seeds that lack a {@link Trait}
@@ -59,6 +59,9 @@ record Mutant(
         List<Edit> edits) {
     static final Path DIRECTORY = Path.of("src", "test", "resources", "mutants");
 
+    /** The simulator does not run these modules, so their mutants name tests. */
+    static final List<String> OUTER_MODULES = List.of("s3", "kafka", "cli");
+
     /** Sorts the catalogue first, then the extra mutants, the controls, and those that name a test. */
     private static final Comparator<Mutant> BY_KIND = Comparator.comparing(
                     (Mutant mutant) -> "MECT".indexOf(mutant.id().charAt(0)))
@@ -93,6 +96,10 @@ record Mutant(
 
     boolean namesTest() {
         return !fails.isEmpty();
+    }
+
+    boolean isOuter() {
+        return edits.stream().anyMatch(edit -> OUTER_MODULES.stream().anyMatch(edit.source()::startsWith));
     }
 
     boolean isApplicable() {

@@ -11,17 +11,24 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Isolates mutated code. It loads the classes of the mutated module and of the modules above it again, and uses the mutated
  * version where there is one. All other classes come from the parent loader, and so are compiled to machine code once.
  *
- * <p>It also finds the compiled tests of the node. On the class path, their extensions would apply to the simulator's tests.
+ * <p>It also finds the compiled tests of the node and of the outer modules. On the class path, their extensions would apply to the simulator's tests.
  */
 final class MutantClassLoader extends URLClassLoader {
     /** The modules that mutants change. Each uses only those before it. */
-    private static final List<String> MODULES =
-            List.of("io.quorate.raft.", "io.quorate.logstore.", "io.quorate.node.", "io.quorate.sim.");
+    private static final List<String> MODULES = List.of(
+            "io.quorate.raft.",
+            "io.quorate.logstore.",
+            "io.quorate.node.",
+            "io.quorate.sim.",
+            "io.quorate.s3.",
+            "io.quorate.kafka.",
+            "io.quorate.cli.");
 
     private final Map<String, byte[]> mutated;
     private final int firstMutatedModule;
@@ -29,7 +36,9 @@ final class MutantClassLoader extends URLClassLoader {
     /** @param mutated class files by binary name */
     MutantClassLoader(Map<String, byte[]> mutated) {
         super(
-                SourceTree.modules(Path.of("..", "node")).stream()
+                Stream.concat(
+                                SourceTree.modules(Path.of("..", "node")).stream(),
+                                Mutant.OUTER_MODULES.stream().map(module -> Path.of("..", module)))
                         .map(MutantClassLoader::testsOf)
                         .toArray(URL[]::new),
                 MutantClassLoader.class.getClassLoader());

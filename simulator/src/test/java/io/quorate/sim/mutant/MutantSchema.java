@@ -31,8 +31,15 @@ final class MutantSchema {
     private final ClassLoader shared;
 
     /** Compiles on first use. */
-    private static final class OfAll {
-        static final MutantSchema SCHEMA = new MutantSchema(Mutant.all());
+    private static final class Simulated {
+        static final MutantSchema SCHEMA = new MutantSchema(
+                Mutant.all().stream().filter(mutant -> !mutant.isOuter()).toList());
+    }
+
+    /** A second program, so that the other hunts need none of the outer modules. */
+    private static final class Outer {
+        static final MutantSchema SCHEMA =
+                new MutantSchema(Mutant.all().stream().filter(Mutant::isOuter).toList());
     }
 
     private MutantSchema(List<Mutant> mutants) {
@@ -49,12 +56,16 @@ final class MutantSchema {
     /** Its classes have the mutant's bug while {@link ActiveMutant} names the mutant. */
     static ClassLoader loaderOf(Mutant mutant) {
         return has(mutant)
-                ? OfAll.SCHEMA.shared
+                ? of(mutant).shared
                 : new MutantClassLoader(MutantCompiler.compile(mutant.toString(), MutantCompiler.sourcesOf(mutant)));
     }
 
     static boolean has(Mutant mutant) {
-        return OfAll.SCHEMA.ids.contains(mutant.id());
+        return of(mutant).ids.contains(mutant.id());
+    }
+
+    private static MutantSchema of(Mutant mutant) {
+        return mutant.isOuter() ? Outer.SCHEMA : Simulated.SCHEMA;
     }
 
     private SourceOutline originalOf(Path source) {

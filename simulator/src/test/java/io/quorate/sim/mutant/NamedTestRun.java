@@ -44,7 +44,9 @@ final class NamedTestRun {
                     .findFirst()
                     .orElseThrow(NoSuchMethodException::new);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(mutant + " names " + mutant.fails() + ", which no module of node has", e);
+            throw new IllegalStateException(
+                    mutant + " names " + mutant.fails() + ", which is neither in node nor in " + Mutant.OUTER_MODULES,
+                    e);
         }
     }
 
