@@ -56,6 +56,7 @@ public final class ArchivedRun implements Workload.Addition {
     private int receiptsBefore = -1;
 
     private boolean areFaultsOver;
+    private boolean isBucketAway;
     private long finishedMillis;
     private Optional<List<String>> obsolete = Optional.empty();
 
@@ -166,9 +167,16 @@ public final class ArchivedRun implements Workload.Addition {
         areFaultsOver = true;
         rot.setRotting(false);
         outages.stop();
-        if (endsWithoutBucket) {
+        setBucketAway(endsWithoutBucket);
+    }
+
+    private void setBucketAway(boolean away) {
+        if (!away) {
+            checker.bucket().endOutages();
+        } else if (!isBucketAway) {
             checker.bucket().beginOutage(SimulatedBucket.ALL);
         }
+        isBucketAway = away;
     }
 
     @Override
@@ -180,7 +188,11 @@ public final class ArchivedRun implements Workload.Addition {
     public List<String> unfinished() {
         if (receiptsBefore < 0) {
             if (!workload.writersAndOperatorsAreDone()) {
-                return endsWithoutBucket ? List.of("the bucket stays away until the writers are done") : List.of();
+                if (!endsWithoutBucket) {
+                    return List.of();
+                }
+                setBucketAway(!clients.checker().history().awaitsBucket());
+                return List.of("the bucket stays away until the writers are done");
             }
             outages.stop();
             receiptsBefore = checker.receipts();

@@ -5,13 +5,16 @@ import static io.quorate.sim.invariant.Violation.require;
 import static java.util.Objects.requireNonNull;
 
 import io.quorate.node.api.ProducerEpoch;
+import io.quorate.node.api.Refusal;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Compares the clients' batches and their answers with the log. Each batch ends as acknowledged, refused (surely not
@@ -26,6 +29,8 @@ public final class ClientHistory {
 
     /** By producer id. */
     private final Map<Long, Integer> newestEpochs = new HashMap<>();
+
+    private final Set<SentBatch> coldRetries = new LinkedHashSet<>();
 
     private long acknowledged;
     private long duplicates;
@@ -56,6 +61,19 @@ public final class ClientHistory {
     /** Notes that one attempt surely did not append the batch. */
     public void onRefused(SentBatch batch) {
         batch.attemptRefused();
+    }
+
+    /** Notes the refusal of a batch that its writer sends again until it is decided. */
+    public void onRefused(SentBatch batch, Refusal refusal) {
+        onRefused(batch);
+        if (refusal.reason() == Refusal.Reason.ARCHIVE_UNAVAILABLE && batch.isCommitted()) {
+            coldRetries.add(batch);
+        }
+    }
+
+    /** Whether a retry waits to be compared with an original that is only in the bucket. No other append may need that. */
+    public boolean awaitsBucket() {
+        return !coldRetries.stream().allMatch(SentBatch::isAcknowledged);
     }
 
     /** Whether the records in the entry came from a writer that may send them again. */

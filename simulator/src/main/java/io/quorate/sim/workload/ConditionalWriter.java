@@ -166,7 +166,7 @@ final class ConditionalWriter {
         public void onRefused(Refusal refusal) {
             clients.requireNotGone(name, refusal);
             if (refusal.reason() != Reason.LEADERSHIP_LOST) {
-                clients.checker().history().onRefused(batch);
+                clients.checker().history().onRefused(batch, refusal);
             }
             if (refusal.reason() == Reason.OFFSET_CONFLICT) {
                 onConflict(Long.parseLong(refusal.metadata().getOrDefault("next_offset", "-1")));

@@ -215,7 +215,7 @@ final class SimulatedProducer {
             if (refusal.reason() == Reason.LEADERSHIP_LOST) {
                 lost.add(batch);
             } else {
-                clients.checker().history().onRefused(batch);
+                clients.checker().history().onRefused(batch, refusal);
             }
             // All batches before the first one of a session are acknowledged, so it is next or a duplicate. Only a
             // leader of an older generation than the producer knows may disagree.
