@@ -16,7 +16,6 @@ import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.replica.Replica;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -251,7 +250,7 @@ final class FolderCheck {
     /** The part of a check that grows with the folder, and so is made off the event loop. */
     private static final class Comparison {
         final Inventory inventory;
-        final Collection<Need> needs;
+        final Map<String, Need> needs;
         final List<ArchivedObject> objects;
         final List<Flaw> flawsByList;
         final ObjectReading reading;
@@ -261,9 +260,9 @@ final class FolderCheck {
 
         Comparison(Inventory inventory, List<ArchivedObject> earlier, Set<String> suspects) {
             this.inventory = inventory;
-            needs = inventory.needs(earlier).values();
-            objects = needs.stream().map(Need::object).toList();
-            flawsByList = inventory.flaws(needs, Set.of());
+            needs = inventory.needs(earlier);
+            objects = needs.values().stream().map(Need::object).toList();
+            flawsByList = inventory.flaws(needs.values(), Set.of());
             Map<String, Long> sizes = inventory.sizes();
             List<ArchivedObject> doubted = new ArrayList<>();
             for (ArchivedObject object : objects) {
@@ -280,7 +279,7 @@ final class FolderCheck {
         }
 
         List<Flaw> flaws() {
-            return inventory.flaws(needs, reading.damaged());
+            return inventory.flaws(needs.values(), reading.damaged());
         }
     }
 
@@ -325,7 +324,13 @@ final class FolderCheck {
             finish(found);
             return;
         }
-        new Mending(errand, leader, source, found.inventory, flaws, this::suspect).start(hasWritten -> {
+        // A check reads only needed objects. Any other would be suspected by each repair, and no loss would be stated.
+        Consumer<String> onUnreadable = name -> {
+            if (found.needs.containsKey(name)) {
+                suspect(name);
+            }
+        };
+        new Mending(errand, leader, source, found.inventory, flaws, onUnreadable).start(hasWritten -> {
             if (hasWritten) {
                 // Only a later manifest lets the packs expire that have brought the entries.
                 archiver.renew();

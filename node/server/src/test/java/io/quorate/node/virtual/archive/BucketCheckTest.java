@@ -182,6 +182,29 @@ class BucketCheckTest {
     }
 
     @Test
+    @DisplayName("lets a loss be accepted although the repair meets a damaged pack that no restore needs any more")
+    void lossBesideExpiredDamage() {
+        create(1, CheckedBucket.QUICK, CheckedBucket.TIERED);
+        String key = fill();
+        checked.topic.await("the release", () -> checked.remoteBytes() > 0);
+        checked.bucket.objects.remove(key);
+        checked.flip(
+                checked.log()
+                        .shelf()
+                        .keyOf(checked.log().packsByFirstIndex(0).get(0).name()),
+                20);
+        cluster.run(ArchivedCluster.KEEP_MILLIS * 3 / 2);
+
+        checked.restart(node -> {});
+        checked.runOnePass();
+
+        assertDegraded("accept-loss table/0");
+        VirtualCluster.valueOf(CheckedBucket.acceptLoss(cluster));
+        checked.awaitHealthy();
+        checked.assertRestores("after the loss");
+    }
+
+    @Test
     @DisplayName("keeps a damaged local pack whose copy is damaged too, and lets its loss be accepted")
     void bothDamaged() {
         create(1, CheckedBucket.NEVER, TopicSettings.DEFAULT.compacted());
