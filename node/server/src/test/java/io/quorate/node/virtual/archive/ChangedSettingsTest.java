@@ -9,7 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Freshness;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
@@ -21,7 +23,10 @@ import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.archive.restore.RestoreRequest;
 import io.quorate.node.archive.status.ArchiveDiagnosis;
 import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.server.features.Plugins;
 import io.quorate.node.testing.MemoryBucket;
 import io.quorate.node.virtual.ArchivedCluster;
@@ -33,6 +38,7 @@ import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.raft.Prng;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -50,7 +56,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Draws an operator who changes the settings of a topic and of single nodes, changes or removes {@code archive.url}, and goes on
- * with a fork, a restored cluster or a restored topic.
+ * with a fork, a restored cluster or a restored topic. Meanwhile the bucket loses and damages objects.
  *
  * <p>{@code -Dstories=N} draws more stories, from {@code -Dstories.first} on.
  */
@@ -94,11 +100,19 @@ class ChangedSettingsTest {
     /** The offsets that a single node no longer serves. Among several, the next leader may not have swept them yet. */
     private final Set<Long> erased = new TreeSet<>();
 
+    /** By key: the intact bytes of the objects that were lost or damaged. */
+    private final Map<String, byte[]> spoilt = new TreeMap<>();
+
+    private final List<LostRecords> givenUp = new ArrayList<>();
+
     private Prng prng;
     private ArchivedCluster machines;
     private VirtualCluster cluster;
     private boolean wasCompacted;
     private boolean hadRetention;
+
+    /** Whether records may have been only in the bucket. Otherwise the disks can mend all damage. */
+    private boolean reliedOnBucket;
 
     static IntStream stories() {
         int first = Integer.getInteger("stories.first", 0);
@@ -122,20 +136,32 @@ class ChangedSettingsTest {
     @DisplayName("readers and restores get the right records, or the status names the trouble:")
     void drawn(int number) {
         prng = new Prng(ClusterSeed.of(number));
-        machines = new CheckedBucket(any(List.of(1, 3)), CheckedBucket.QUICK, TopicSettings.DEFAULT).archived;
+        machines = new CheckedBucket(number % 2 == 0 ? 1 : 3, CheckedBucket.QUICK, TopicSettings.DEFAULT).archived;
         cluster = machines.cluster;
         buckets.put(machines.bucket.url(), machines.bucket);
         machines.awaitReceipt();
         try {
-            alter(any(List.of(drawnChange(), CheckedBucket.TIERED.asChange(), CompactedTopic.EAGER.asChange())));
+            switch (number % 3) {
+                case 0 -> compactThenTier();
+                case 1 -> leaveBucket();
+                default ->
+                    alter(any(
+                            List.of(drawnChange(), CheckedBucket.TIERED.asChange(), CompactedTopic.EAGER.asChange())));
+            }
             for (int step = 0; step < STEPS; step++) {
-                write();
+                write(prng.nextInt(20));
+                if (prng.nextInt(3) == 0) {
+                    spoil();
+                }
                 act();
                 cluster.run(prng.nextInt(any(List.of(100, 3_000, 10_000))));
                 checkReader();
             }
             returnToArchive();
-            assertTrue(restore("last", false), "the status names no time");
+            if (!restore("last", false)) {
+                awaitBackup();
+                assertTrue(restore("last", false), "the status names no time");
+            }
         } catch (AssertionError | RuntimeException failure) {
             throw new AssertionError("story " + number + ": " + failure + "\n" + String.join("\n", story), failure);
         }
@@ -149,14 +175,14 @@ class ChangedSettingsTest {
         story.add(cluster.nowMillis() + " " + text);
     }
 
-    private void write() {
+    private void write(int records) {
         cluster.lastingLeader(TABLE);
         if (prng.nextInt(4) == 0) {
             TransactionalWriter writer = new TransactionalWriter(cluster, "teller");
             writer.write(TABLE, "k0=aborted");
             writer.abort();
         }
-        for (int left = prng.nextInt(20); left > 0; left--) {
+        for (int left = records; left > 0; left--) {
             String key = "k" + prng.nextInt(30);
             String text = prng.nextInt(5) == 0 ? key : key + "=" + prng.nextLong() + "x".repeat(9_000);
             VirtualCluster.Append append =
@@ -167,7 +193,7 @@ class ChangedSettingsTest {
     }
 
     private void act() {
-        switch (prng.nextInt(15)) {
+        switch (prng.nextInt(16)) {
             case 0, 1 -> alter(drawnChange());
             case 2 ->
                 alter(CompactedTopic.EAGER
@@ -190,7 +216,107 @@ class ChangedSettingsTest {
             case 10 -> returnToArchive();
             case 11 -> restore(any(List.of(cluster.clusterId, "fork" + story.size())), true);
             case 12 -> restoreTopic();
+            case 13 ->
+                any(List.<Runnable>of(this::compactThenTier, this::leaveBucket)).run();
             default -> restore("rehearsal", false);
+        }
+    }
+
+    /** Sweeps only the older part of the archived records. Single steps would hardly come in this order. */
+    private void compactThenTier() {
+        write(50 + prng.nextInt(20));
+        cluster.run(12_000);
+        write(50 + prng.nextInt(20));
+        cluster.run(ArchivedCluster.INTERVAL_MILLIS);
+        alter(CompactedTopic.EAGER
+                .with(TopicSetting.MIN_COMPACTION_LAG_MS, 12_000L)
+                .asChange());
+        cluster.run(3_000 + prng.nextInt(3_000));
+        checkReader();
+        alter(CheckedBucket.TIERED.asChange().without(TopicSetting.COMPACTION));
+        cluster.run(5_000);
+        checkReader();
+    }
+
+    /** Ends tiering while the records cannot come back, and then offers an empty bucket. */
+    private void leaveBucket() {
+        alter(CheckedBucket.TIERED.asChange());
+        write(50 + prng.nextInt(20));
+        cluster.run(5_000);
+        setUrl(cluster.all(), prng.nextInt(2) == 0 ? null : newBucket());
+        alter(TopicSettings.Change.NONE.without(TopicSetting.REMOTE_STORAGE_ENABLE));
+        setUrl(cluster.all(), newBucket());
+        cluster.run(5_000);
+        checkReader();
+    }
+
+    /** Hits one object of a kind, a few, or all. Most objects are obsolete, so it prefers the newest, and those of the topic. */
+    private void spoil() {
+        String folder = BucketShelf.nameOf(machines.state().getFolder());
+        String ofTopic = folder + marks(cluster).groupId() + "/";
+        String prefix = any(List.of("", folder + "0/", folder + BucketShelf.RECEIPTS, ofTopic, ofTopic, ofTopic));
+        String suffix = prefix.endsWith("/") ? any(List.of("", ".pack", ".pack", ".manifest", ".snapshot")) : "";
+        NavigableMap<String, byte[]> objects = archive().objects;
+        List<String> keys = objects.descendingKeySet().stream()
+                .filter(key -> key.startsWith(prefix) && key.endsWith(suffix) && objects.get(key).length > 0)
+                .toList();
+        keys.stream()
+                .skip(any(List.of(0, prng.nextInt(keys.size() + 1))))
+                .limit(any(List.of(1, 2, prefix.endsWith("/") ? keys.size() : 1)))
+                .forEach(key -> {
+                    byte[] bytes = objects.get(key).clone();
+                    spoilt.putIfAbsent(key, objects.remove(key));
+                    int position = prng.nextInt(bytes.length);
+                    bytes[position] ^= 1;
+                    String harm = any(List.of("lost", "damaged", "cut"));
+                    if (!harm.equals("lost")) {
+                        objects.put(key, harm.equals("cut") ? Arrays.copyOf(bytes, position) : bytes);
+                    }
+                    note(key + " is " + harm + ", from byte " + position);
+                });
+    }
+
+    /** Only nodes that have the bucket, and read it back, can make a pass. */
+    private void runOnePass() {
+        note("one pass of the check");
+        MemoryBucket right = archive();
+        restart(
+                cluster.all().stream()
+                        .filter(node -> node.bucket != right || !node.checks.equals(CheckedBucket.QUICK))
+                        .toList(),
+                node -> {
+                    node.bucket = right;
+                    node.checks = CheckedBucket.QUICK;
+                });
+        cluster.run(CheckedBucket.PASS_MILLIS);
+    }
+
+    private List<String> spoiltIn(String sentence) {
+        return spoilt.keySet().stream().filter(sentence::contains).toList();
+    }
+
+    private void putBack(String sentence) {
+        note("put back " + spoiltIn(sentence));
+        spoiltIn(sentence).forEach(key -> archive().objects.put(key, spoilt.get(key)));
+        cluster.run(CheckedBucket.PASS_MILLIS);
+    }
+
+    /** Follows any advice of the status for objects that nothing can replace. */
+    private void cureLoss() {
+        String sentence = health().sentence();
+        if (sentence.contains("its receipts are gone")) {
+            // A young folder has only one.
+            putBack(status().orElseThrow().findings().toString());
+        }
+        if (!sentence.contains("accept-loss")) {
+            return;
+        }
+        assertTrue(reliedOnBucket && !spoiltIn(sentence).isEmpty(), sentence);
+        if (prng.nextInt(2) == 0) {
+            putBack(sentence);
+        } else {
+            note("accept the loss, because " + sentence);
+            CheckedBucket.acceptLoss(cluster).ifOkOrElse(givenUp::add, refusal -> note(refusal.message()));
         }
     }
 
@@ -209,6 +335,7 @@ class ChangedSettingsTest {
         note(change + (answer.isRefused() ? " is refused: " + answer.refusal().message() : ""));
         if (!answer.isRefused()) {
             TopicSettings settings = answer.value().settings();
+            reliedOnBucket |= settings.isTiered();
             wasCompacted |= settings.isCompacted();
             hadRetention |= TopicSettings.RETENTION.stream().anyMatch(limit -> settings.get(limit) > 0);
         }
@@ -259,7 +386,8 @@ class ChangedSettingsTest {
         while (machines.state().getUntilMs() <= now || health().level() != Health.Level.HEALTHY) {
             assertTrue(
                     cluster.currentTimeMillis() - now < 60_000,
-                    () -> "no healthy backup: " + health().sentence() + status());
+                    () -> "no healthy backup: " + health().sentence() + status().map(ArchiveDiagnosis::findings));
+            cureLoss();
             cluster.run(500);
         }
     }
@@ -273,11 +401,24 @@ class ChangedSettingsTest {
     }
 
     /**
-     * Restores the time that the status names. Returns false if it names none.
+     * Restores the time that the status names. Damage may hinder that for one pass. Returns false if it names none.
      *
      * @param goesOn whether the story goes on with the new cluster. Otherwise that gets a copy of the bucket
      */
     private boolean restore(String clusterId, boolean goesOn) {
+        try {
+            return restoreAtOnce(clusterId, goesOn);
+        } catch (RecoveryRefusedException | StorageException refused) {
+            note("the restore is refused: " + refused.getMessage());
+            assertFalse(spoilt.isEmpty(), "the bucket is intact");
+            runOnePass();
+            boolean isRestored = restoreAtOnce(clusterId, goesOn);
+            assertTrue(isRestored || health().level() == Health.Level.DEGRADED, () -> status().toString());
+            return isRestored;
+        }
+    }
+
+    private boolean restoreAtOnce(String clusterId, boolean goesOn) {
         ArchiveDiagnosis status = status().orElse(null);
         if (status == null || !status.sentence().startsWith("everything until")) {
             return false;
@@ -312,13 +453,17 @@ class ChangedSettingsTest {
             machines = next;
             cluster = next.cluster;
             written = kept;
+            reliedOnBucket = true;
             erased.clear();
         }
         return true;
     }
 
     private void restoreTopic() {
-        returnToArchive();
+        // Nobody mends the objects of a deleted topic.
+        runOnePass();
+        awaitBackup();
+        reliedOnBucket = true;
         note("delete the topic, and restore it");
         cluster.delete(TABLE.topic()).value();
         TopicRestore.Request request =
@@ -354,7 +499,11 @@ class ChangedSettingsTest {
             read = read(cluster);
         }
         if (read.refusal != null) {
-            assertTrue(cluster.leader(TABLE).bucket != archive(), "the leader has the right bucket");
+            assertTrue(
+                    cluster.leader(TABLE).bucket != archive()
+                            || !spoiltIn(health().sentence()).isEmpty(),
+                    () -> "the leader has the right bucket, and the status names no spoilt object: "
+                            + health().sentence());
             assertEquals(Health.Level.DEGRADED, health().level(), () -> status().toString());
             return;
         }
@@ -365,13 +514,19 @@ class ChangedSettingsTest {
         }
     }
 
+    private boolean isGivenUp(long offset) {
+        return givenUp.stream().anyMatch(lost -> lost.firstOffset() <= offset && offset < lost.nextOffset());
+    }
+
     /** Returns the offsets that the reader has got. */
     private Set<Long> compare(NavigableMap<Long, Written> expected, VirtualCluster.Collected read, Marks marks) {
         assertNull(read.refusal);
         assertTrue(hadRetention || marks.lowWatermark() == 0, "the log is trimmed");
         Set<Long> found = new TreeSet<>();
         Set<String> foundKeys = new TreeSet<>();
-        for (KeyedTopic.Stored stored : KeyedTopic.recordsOf(read.entries)) {
+        for (KeyedTopic.Stored stored : KeyedTopic.recordsOf(read.entries.stream()
+                .filter(batch -> !(isGivenUp(batch.baseOffset()) && LossMarker.isOne(batch)))
+                .toList())) {
             Written record = expected.get(stored.offset());
             assertTrue(record != null && record.text().equals(stored.text()), "wrong at offset " + stored.offset());
             found.add(stored.offset());
@@ -382,7 +537,7 @@ class ChangedSettingsTest {
             boolean isReplaced = !laterKeys.add(record.key());
             boolean isSpentTombstone = record.text().equals(record.key()) && !foundKeys.contains(record.key());
             assertTrue(
-                    found.contains(offset) || (wasCompacted && (isReplaced || isSpentTombstone)),
+                    found.contains(offset) || isGivenUp(offset) || (wasCompacted && (isReplaced || isSpentTombstone)),
                     "offset " + offset + " is missing");
         });
         return found;

@@ -43,6 +43,9 @@ final class CheckedBucket {
     static final ArchiveSetup.Checks QUICK = new ArchiveSetup.Checks(4_000, 1 << 30);
     static final ArchiveSetup.Checks NEVER = new ArchiveSetup.Checks(Long.MAX_VALUE / 2, 0);
 
+    /** One pass of {@link #QUICK}. A folder is listed at most once in an interval, and a suspect takes a further list. */
+    static final long PASS_MILLIS = QUICK.passMillis() + 2 * ArchivedCluster.INTERVAL_MILLIS;
+
     static final TopicSettings TIERED = TopicSettings.DEFAULT
             .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
             .with(TopicSetting.LOCAL_RETENTION_MS, 0L);
@@ -76,9 +79,8 @@ final class CheckedBucket {
         cluster.run(ArchivedCluster.INTERVAL_MILLIS);
     }
 
-    /** A folder is listed at most once in an interval, and a suspect takes a further list. */
     void runOnePass() {
-        cluster.run(QUICK.passMillis() + 2 * ArchivedCluster.INTERVAL_MILLIS);
+        cluster.run(PASS_MILLIS);
     }
 
     void alter(TopicSettings.Change change) {
