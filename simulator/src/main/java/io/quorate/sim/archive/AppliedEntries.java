@@ -16,8 +16,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** All that any replica of one group has applied, in all its histories. They form a tree, which forks at each break. */
@@ -54,6 +56,11 @@ final class AppliedEntries {
     /** The entries of the present life, by time. */
     private final List<Applied> recent = new ArrayList<>();
 
+    /** For a partition of a restored topic: the log of its source. */
+    private Optional<TrueLog> inherited = Optional.empty();
+
+    private long inheritedLowWatermark;
+
     AppliedEntries(long groupId) {
         this.groupId = groupId;
     }
@@ -62,6 +69,32 @@ final class AppliedEntries {
         if (!entries.containsKey(last)) {
             origins.add(last);
         }
+    }
+
+    void inherit(AppliedEntries source) {
+        TrueLog log = source.upTo(source.last(any -> true));
+        inherited = Optional.of(log);
+        inheritedLowWatermark = Math.max(log.lowWatermark(), source.lostLowWatermark(log));
+    }
+
+    /** The restore of a topic is no break for the transactions that follow it. */
+    boolean hasBreak(TrueLog log) {
+        return inherited.isPresent() ? log.hasBreakAfterOrigin() : log.hasBreak();
+    }
+
+    /** All records and markers from offset 0 on, without true indexes. Empty if those before the log's origin are not known. */
+    Optional<TrueLog> withInherited(TrueLog log) {
+        if (log.origin().index() == 0) {
+            return Optional.of(log);
+        }
+        long endOffset =
+                log.entries().isEmpty() ? Long.MAX_VALUE : log.entries().get(0).baseOffset();
+        return inherited.map(source -> new TrueLog(
+                EntryId.NONE,
+                Stream.concat(
+                                source.entries().stream().filter(entry -> entry.nextOffset() <= endOffset),
+                                log.entries().stream())
+                        .toList()));
     }
 
     void onApplied(Applied applied) {
@@ -98,14 +131,14 @@ final class AppliedEntries {
                 || (last.index() >= lostIndex && allStates.contains(Map.entry(last, state)));
     }
 
-    /** The highest trim that a break has given up. A replica may have got the trimmed base or log without that entry. */
+    /** The highest trim that is inherited, or that a break has given up. A replica may be trimmed without that entry. */
     long lostLowWatermark(TrueLog log) {
         long term = log.entries().isEmpty() ? 0 : log.at(log.lastIndex()).term();
         List<LogEntry> lost = entries.values().stream()
                 .map(link -> link.applied.entry())
                 .filter(entry -> Breaks.lieBetween(entry.term(), term) && !log.has(entry.id()))
                 .toList();
-        return new TrueLog(EntryId.NONE, lost).lowWatermark();
+        return Math.max(inheritedLowWatermark, new TrueLog(EntryId.NONE, lost).lowWatermark());
     }
 
     /** The newest such entry of the present life. */

@@ -185,6 +185,11 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         untilMillis = 0;
     }
 
+    /** The group begins with the records of the source, which is deleted. */
+    public void onTopicRestored(long sourceId, long groupId) {
+        appliedIn(groupId).inherit(appliedIn(sourceId));
+    }
+
     /** Whether a disk was low, so that entries may have been deleted before they were archived. */
     public boolean mayHaveGaps() {
         return mayHaveGaps;
@@ -592,7 +597,8 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             AppliedEntries applied = appliedIn(group.groupId());
             logs.put(group, applied.upTo(applied.last(any -> true)));
         }
-        if (logs.values().stream().noneMatch(TrueLog::hasBreak)) {
+        if (logs.entrySet().stream()
+                .noneMatch(log -> appliedIn(log.getKey().groupId()).hasBreak(log.getValue()))) {
             WholeTransactions transactions = new WholeTransactions(cuts, logs, this::appliedIn, sightings);
             transactions.check();
             transactions.timesBeforeInputs().forEach(millis -> aimedTimes.putIfAbsent(millis, true));

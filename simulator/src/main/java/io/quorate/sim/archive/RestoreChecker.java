@@ -190,7 +190,8 @@ final class RestoreChecker {
     /** @param log ends with the base's last entry */
     private void checkBase(GroupCut cut, TrueLog log, AppliedEntries applied) {
         Manifest manifest = cut.manifest().base();
-        if (manifest.floor() == 0 || log.origin().index() > 0) {
+        TrueLog whole = applied.withInherited(log).orElse(null);
+        if (manifest.floor() == 0 || whole == null) {
             return;
         }
         require(
@@ -214,12 +215,12 @@ final class RestoreChecker {
                 "the base %s of %s has markers for records whose loss nobody has accepted",
                 cut.manifest().name(),
                 cut.name());
-        List<Written> written = log.batches().stream()
+        List<Written> written = whole.batches().stream()
                 .filter(batch -> batch.baseOffset() < manifest.floor() && batch.nextOffset() > manifest.startOffset())
                 .flatMap(batch -> recordsOf(batch, lost).stream())
                 .filter(record -> record.offset() >= manifest.startOffset())
                 .toList();
-        BitSet aborted = abortedOffsets(log);
+        BitSet aborted = abortedOffsets(whole);
         // Compaction makes no pack of records that are all aborted, so a base of verbatim packs may lack those.
         Predicate<Written> mayBeDropped =
                 manifest.packs().stream().allMatch(Pack::isVerbatim) && manifest.sweptOffset() == 0

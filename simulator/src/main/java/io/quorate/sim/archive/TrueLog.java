@@ -65,8 +65,12 @@ record TrueLog(EntryId origin, List<LogEntry> entries) {
     }
 
     boolean hasBreak() {
-        return origin.index() > 0
-                || (!entries.isEmpty() && Breaks.lieBetween(0, at(lastIndex()).term()));
+        return origin.index() > 0 || hasBreakAfterOrigin();
+    }
+
+    boolean hasBreakAfterOrigin() {
+        return !entries.isEmpty()
+                && Breaks.lieBetween(origin.term(), at(lastIndex()).term());
     }
 
     List<StoredBatch> batches() {

@@ -61,6 +61,12 @@ public final class GivenUp {
         });
     }
 
+    /** A partition of a restored topic has the losses of its source. */
+    public void onRestored(long sourceId, long groupId) {
+        occasions.put(groupId, occasions(sourceId));
+        losses.getOrDefault(sourceId, List.of()).forEach(lost -> onAccepted(groupId, lost));
+    }
+
     /** Counts the moments at which the group may have given up entries. None of them has taken an entry that came later. */
     public int occasions(long groupId) {
         return occasions.getOrDefault(groupId, 0);

@@ -11,7 +11,9 @@ import io.quorate.node.replication.queue.QueueCopy;
 import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -52,6 +54,9 @@ final class PartitionOracle {
     /** The highest of all branches, because a trimmed log can outlive the entry of its trim. */
     private long lowWatermark;
 
+    /** For a partition of a restored topic: the records of its source. */
+    private SourceRecords inherited = new SourceRecords();
+
     private boolean isReplaying;
 
     private static final class Branch {
@@ -80,6 +85,11 @@ final class PartitionOracle {
     PartitionOracle(QueueWorld world, QueueChecker checker) {
         this.world = world;
         this.checker = checker;
+    }
+
+    void inherit(PartitionOracle source) {
+        inherited = source.records();
+        lowWatermark = source.lowWatermark;
     }
 
     void follow(TopicPartition name) {
@@ -120,6 +130,12 @@ final class PartitionOracle {
 
     private void apply(LogEntry entry) {
         Branch log = branch();
+        if (log.generation == 0 && entry.baseOffset() > 0) {
+            Payload state = PartitionReplay.stateWith(0, entry.baseOffset(), false);
+            log.replay.restore(new GroupSnapshot(
+                    new EntryId(entry.term(), entry.index() - 1), entry.baseOffset(), state, Payload.EMPTY));
+            log.records.beginWith(inherited, entry.baseOffset());
+        }
         if (Breaks.lieBetween(log.generation, entry.term())) {
             log.breaks.put(entry.term(), entry.baseOffset());
             onBreak();

@@ -102,6 +102,10 @@ final class QueueChecker {
         return groups.computeIfAbsent(groupId, first -> new PartitionOracle(world, this));
     }
 
+    void onRestored(TopicPartition source, TopicPartition restored) {
+        group(restored.groupId()).inherit(partition(source));
+    }
+
     PartitionOracle partition(TopicPartition name) {
         PartitionOracle partition = group(name.groupId());
         partition.follow(name);

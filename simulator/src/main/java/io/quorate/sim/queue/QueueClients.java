@@ -2,6 +2,7 @@
 package io.quorate.sim.queue;
 
 import io.quorate.node.api.ClusterView.TopicView;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.door.access.Actions;
@@ -75,6 +76,11 @@ public final class QueueClients {
     public TopicSettings trimmedByQueue() {
         checker.expectTrimsBy(owners.get(0).name);
         return TopicSettings.DEFAULT.with(TopicSetting.RETENTION_QUEUES, owners.get(0).name);
+    }
+
+    /** Call it before a queue gets the restored topic. */
+    public void onRestored(TopicPartition source, TopicPartition restored) {
+        checker.onRestored(source, restored);
     }
 
     public boolean areDefined() {

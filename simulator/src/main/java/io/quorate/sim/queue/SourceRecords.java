@@ -27,6 +27,18 @@ final class SourceRecords {
     private final BitSet undecided = new BitSet();
     private final BitSet aborted = new BitSet();
 
+    /** Takes the records below this offset. A restore aborts the transactions that are open. */
+    void beginWith(SourceRecords source, long endOffset) {
+        for (long offset = 0; offset < Math.min(endOffset, source.nextOffset()); offset++) {
+            Source record = source.at(offset);
+            byOffset.add(record);
+            if (record.key() != null) {
+                lastByKey.put(record.key(), offset);
+            }
+            aborted.set((int) offset, !source.isCommitted(offset));
+        }
+    }
+
     void add(LogEntry entry) {
         Open open = openByProducer.get(
                 BatchHeader.read(entry.payload().array(), entry.payload().arrayOffset())

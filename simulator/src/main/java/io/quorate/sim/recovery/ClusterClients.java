@@ -16,6 +16,7 @@ import io.quorate.sim.machine.UncheckedNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -82,6 +83,23 @@ final class ClusterClients {
 
     List<PartitionClients> present() {
         return present.stream().map(Users::clients).toList();
+    }
+
+    List<PartitionClients> presentOf(String topic) {
+        return present().stream()
+                .filter(clients -> clients.partition().topic().equals(topic))
+                .toList();
+    }
+
+    /** A partition of a restored topic takes over the promises of its source, and the excuses. */
+    void onRestored(PartitionClients source, PartitionClients restored, Promises promises) {
+        cluster.givenUp.onRestored(
+                source.partition().groupId(), restored.partition().groupId());
+        restored.history()
+                .inherit(
+                        source.history(),
+                        Objects.requireNonNull(promises.records().get(source.partition())));
+        transactions.onRestored(source, restored);
     }
 
     void onDeletionAsked(String topic) {
@@ -202,12 +220,7 @@ final class ClusterClients {
             cluster.pass(UncheckedCluster.STEP_MILLIS);
             return !committed.isEmpty();
         });
-        SortedMap<Long, Payload> promised = clients.history().promised();
-        List<StoredBatch> log = List.of();
-        for (UncheckedNode holder : cluster.holdersOf(clients.partition())) {
-            log = clients.readAll(cluster, List.of(holder));
-            clients.history().checkKept(promised, log, clients.horizon());
-        }
+        List<StoredBatch> log = checkReplicas(clients);
         if (clients.horizon() > 0) {
             cluster.sightings.met(RareState.COMPACTED_TOPIC_CHECKED);
         }
@@ -215,6 +228,17 @@ final class ClusterClients {
         if (clients.checkReader(cluster, log)) {
             cluster.sightings.met(RareState.READER_TOLD_OF_BREAK);
         }
+    }
+
+    /** Each replica must serve all that is promised. Returns the log of the last one. */
+    List<StoredBatch> checkReplicas(PartitionClients clients) {
+        SortedMap<Long, Payload> promised = clients.history().promised();
+        List<StoredBatch> log = List.of();
+        for (UncheckedNode holder : cluster.holdersOf(clients.partition())) {
+            log = clients.readAll(cluster, List.of(holder));
+            clients.history().checkKept(promised, log, clients.horizon());
+        }
+        return log;
     }
 
     void awaitAppend(PartitionClients clients) {

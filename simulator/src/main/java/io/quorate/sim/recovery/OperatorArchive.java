@@ -3,6 +3,7 @@ package io.quorate.sim.recovery;
 
 import io.quorate.internal.v1.RestoreOrder;
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.archive.restore.Folder;
 import io.quorate.node.archive.restore.RestoreRequest;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -182,9 +184,13 @@ final class OperatorArchive {
         }
     }
 
-    /** Ends the run. The source is deleted before or after, and the new topic must outlive its objects. */
-    void restoreTopic(PartitionClients source) {
-        TopicRestoring restoring = new TopicRestoring(cluster, faults, source);
+    /**
+     * The source is deleted before or after, and the new topic must outlive its objects.
+     *
+     * @param onRestored gets each partition of the source's topic, and its copy
+     */
+    void restoreTopic(TopicPartition source, BiConsumer<TopicPartition, TopicPartition> onRestored) {
+        TopicRestoring restoring = new TopicRestoring(cluster, clients, faults, source.topic());
         awaitReceipt();
         // A short keep would end during the restore.
         if (tiers && cluster.oneIn(2)) {
@@ -197,14 +203,13 @@ final class OperatorArchive {
         }
         restoring.deleteSource();
         String objects =
-                BucketShelf.nameOf(cluster.registry().orElseThrow().archive().getFolder())
-                        + source.partition().groupId() + "/";
+                BucketShelf.nameOf(cluster.registry().orElseThrow().archive().getFolder()) + source.groupId() + "/";
         // After a time off, the nodes doubt their clocks for long, and let nothing expire.
         boolean expires = !tiers && cluster.runMillis() == cluster.time.nowMillis();
         cluster.await(
                 "the deletion of " + objects,
                 () -> !expires || checker.bucket().direct().list(objects, "").isEmpty());
-        restoring.check();
+        restoring.handOver(onRestored.andThen((from, to) -> checker.onTopicRestored(from.groupId(), to.groupId())));
     }
 
     /** Ends the run: all nodes go back to clones of their disks, after their cluster has written a further receipt. */

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  *   <li>The operator may restore a backup or recover the cluster, and may do so again before the cluster is whole.
  *   <li>The faults end, and the operator follows the manual. The cluster must become healthy, and is checked.
  *   <li>After the last of these rounds one node dies, and the cluster must go on. A cluster with an archive is restored from that
- *       instead, or restores a topic, or gets a twin.
+ *       instead, or gets a twin. Or it restores a topic, which then meets a further round, or the restore of the cluster.
  * </ol>
  */
 public final class OperatorRun {
@@ -216,13 +216,7 @@ public final class OperatorRun {
     private SimulationReport run(long seed) {
         try {
             found();
-            for (int breaksOfRound : breaks) {
-                troubles();
-                for (int left = breaksOfRound; left > 0; left--) {
-                    breakHistory();
-                }
-                makeWhole();
-            }
+            IntStream.of(breaks).forEach(this::round);
             archive.ifPresentOrElse(this::useArchive, this::loseOneNode);
         } catch (RuntimeException bug) {
             throw new Violation(Invariant.NODE_STAYS_UP, "a start or a command failed with " + bug, bug);
@@ -239,6 +233,14 @@ public final class OperatorRun {
                 cluster.sightings);
     }
 
+    private void round(int breaksOfRound) {
+        troubles();
+        for (int left = breaksOfRound; left > 0; left--) {
+            breakHistory();
+        }
+        makeWhole();
+    }
+
     private void useArchive(OperatorArchive bucket) {
         if (cluster.sightings.has(Trait.TWIN)) {
             queues.ifPresent(QueueClients::close);
@@ -246,22 +248,36 @@ public final class OperatorRun {
         } else if (cluster.sightings.has(Trait.TOPIC_RESTORE)
                 && !clients.present().isEmpty()) {
             teams.ifPresent(Teams::liftLimits);
-            bucket.restoreTopic(cluster.any(clients.present()));
+            bucket.restoreTopic(
+                    cluster.any(clients.present()).partition(),
+                    (source, restored) -> queues.ifPresent(all -> all.onRestored(source, restored)));
+            work(500);
+            if (cluster.oneIn(3)) {
+                bucket.awaitReceipt();
+                restoreCluster(bucket);
+            } else {
+                round(cluster.sightings.has(Trait.BREAK) && cluster.oneIn(3) ? 1 : 0);
+            }
         } else {
             if (cluster.oneIn(2)) {
                 bucket.rehearse();
             }
-            long wholeMillis = cluster.wallMillis();
-            bucket.beginFaults();
-            work(1_000);
-            bucket.notePromises();
-            faults.beginAny();
-            sendCommands();
-            work(1_000);
-            bucket.restore(offline, founders, wholeMillis);
-            work(1_000);
-            makeWhole();
+            restoreCluster(bucket);
         }
+    }
+
+    private void restoreCluster(OperatorArchive bucket) {
+
+        long wholeMillis = cluster.wallMillis();
+        bucket.beginFaults();
+        work(1_000);
+        bucket.notePromises();
+        faults.beginAny();
+        sendCommands();
+        work(1_000);
+        bucket.restore(offline, founders, wholeMillis);
+        work(1_000);
+        makeWhole();
     }
 
     /** Sometimes the last founder dies as soon as it is admitted, before the registry has recorded it. */
@@ -402,8 +418,9 @@ public final class OperatorRun {
 
     private boolean mayHavePackedLoss() {
         return clients.present().stream()
-                .anyMatch(each -> each.isCompacted()
-                        && cluster.givenUp.hasAnyOf(each.partition().groupId()));
+                .anyMatch(
+                        each -> (each.isCompacted() || each.partition().topic().endsWith(TopicRestoring.SUFFIX))
+                                && cluster.givenUp.hasAnyOf(each.partition().groupId()));
     }
 
     /** Starts, readmits and undrains the members, and switches off the other machines. */

@@ -49,6 +49,13 @@ final class PartitionHistory {
         this.partition = partition;
     }
 
+    /** This partition was restored from the source, at a time when that had promised these records. */
+    void inherit(PartitionHistory source, SortedMap<Long, Payload> records) {
+        trimmedBelow = source.trimmedBelow;
+        isDamaged = source.isDamaged;
+        records.forEach((offset, batch) -> onAcknowledged(offset, 0, batch));
+    }
+
     /** @param generation 0 for a duplicate, whose answer does not name the generation of the record */
     void onAcknowledged(long offset, long generation, Payload batch) {
         onServed(offset, generation, batch);

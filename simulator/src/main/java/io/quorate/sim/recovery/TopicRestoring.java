@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
-import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.archive.api.RestoreApi;
 import io.quorate.node.archive.api.TopicRestore;
 import io.quorate.node.cluster.metadata.Restores;
-import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.raft.log.Payload;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.machine.UncheckedNode;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
+import java.util.function.BiConsumer;
 
-/** Ends a run: the operator restores a topic under another name, while nodes die and the bucket fails. */
+/** The operator restores a topic under another name, while nodes die and the bucket fails. */
 final class TopicRestoring {
+    /** Ends the name of the new topic. */
+    static final String SUFFIX = "-restored";
+
     private static final int KILLS_ONE_IN = 12;
 
     /** A plan fails with any of its calls, so a long one succeeds only once the bucket is calm. */
@@ -29,21 +29,25 @@ final class TopicRestoring {
 
     private final UncheckedCluster cluster;
     private final Faults faults;
-    private final PartitionClients source;
-    private final SortedMap<Long, Payload> promised;
+    private final ClusterClients clients;
+    private final String topic;
+    private final List<PartitionClients> sources;
+    private final ClusterClients.Promises promised;
     private final String name;
     private boolean isDone;
 
-    TopicRestoring(UncheckedCluster cluster, Faults faults, PartitionClients source) {
+    TopicRestoring(UncheckedCluster cluster, ClusterClients clients, Faults faults, String topic) {
         this.cluster = cluster;
+        this.clients = clients;
         this.faults = faults;
-        this.source = source;
-        this.promised = source.history().promised();
-        this.name = source.partition().topic() + "-restored";
+        this.topic = topic;
+        this.sources = clients.presentOf(topic);
+        this.promised = clients.promises();
+        this.name = topic + SUFFIX;
     }
 
     void deleteSource() {
-        String topic = source.partition().topic();
+        clients.onDeletionAsked(topic);
         cluster.note(0, "> delete " + topic);
         cluster.await("the deletion of " + topic, () -> {
             cluster.atAll(node -> node.deleteTopic(topic, 0, answer -> {}));
@@ -69,8 +73,7 @@ final class TopicRestoring {
 
     /** @param kills how many nodes may die meanwhile */
     void restore(int kills, Runnable beforeEachRequest) {
-        TopicRestore.Request request =
-                new TopicRestore.Request(source.partition().topic(), name, 0, TopicSettings.Change.NONE, false);
+        TopicRestore.Request request = new TopicRestore.Request(topic, name, 0, TopicSettings.Change.NONE, false);
         cluster.note(0, "> " + request);
         List<UncheckedNode> victims =
                 new ArrayList<>(cluster.some(Math.min(kills, cluster.up().size()), cluster.up()));
@@ -92,21 +95,17 @@ final class TopicRestoring {
         });
     }
 
-    /** Each replica must serve all that the source had acknowledged. */
-    void check() {
-        int number = source.partition().partition();
-        TopicState topic =
-                cluster.registry().flatMap(registry -> registry.topic(name)).orElseThrow();
-        TopicPartition partition =
-                new TopicPartition(name, number, topic.partitions().get(number).groupId());
-        PartitionClients reader = new PartitionClients(partition, cluster.prng.split());
-        if (source.history().isDamaged()) {
-            reader.history().onDamage();
-        }
-        promised.forEach((offset, batch) -> reader.history().onAcknowledged(offset, 0, batch));
-        for (UncheckedNode holder : cluster.holdersOf(partition)) {
-            List<StoredBatch> log = reader.readAll(cluster, List.of(holder));
-            source.history().checkKept(promised, log, reader.horizon());
+    /** Gives the new topic to the clients. Each replica must serve all that the source had acknowledged. */
+    void handOver(BiConsumer<TopicPartition, TopicPartition> onRestored) {
+        cluster.await("the partitions of " + name, () -> {
+            clients.discover();
+            return clients.presentOf(name).size() == sources.size();
+        });
+        for (PartitionClients restored : clients.presentOf(name)) {
+            PartitionClients source = sources.get(restored.partition().partition());
+            clients.onRestored(source, restored, promised);
+            onRestored.accept(source.partition(), restored.partition());
+            clients.checkReplicas(restored);
         }
         cluster.sightings.met(RareState.TOPIC_RESTORED);
     }

@@ -41,6 +41,9 @@ final class TransactionClients {
     private final Map<String, WrittenTransaction> byLabel = new LinkedHashMap<>();
     private final Map<Payload, WrittenTransaction> byRecord = new LinkedHashMap<>();
 
+    /** The lasting records that committed readers have got at the last check. */
+    private final Map<TopicPartition, Set<Payload>> visible = new TreeMap<>();
+
     private List<PartitionClients> present = List.of();
 
     /** @param isOn otherwise these clients do nothing */
@@ -92,6 +95,15 @@ final class TransactionClients {
         return writers.stream().anyMatch(writer -> writer.stage(group, offset));
     }
 
+    /** A restored partition must keep the commits that its source has shown at the last check. */
+    void onRestored(PartitionClients source, PartitionClients restored) {
+        Set<Payload> committed = visible.getOrDefault(source.partition(), Set.of());
+        byLabel.values().stream()
+                .flatMap(transaction -> transaction.parts.stream())
+                .filter(part -> committed.contains(part.batch))
+                .forEach(part -> restored.history().onAcknowledged(part.offset, 0, part.batch));
+    }
+
     boolean hasWritten(Payload batch) {
         return byRecord.containsKey(batch);
     }
@@ -115,13 +127,13 @@ final class TransactionClients {
             return;
         }
         partitions.forEach(clients -> readerOf(clients).awaitStable(holders.apply(clients.partition())));
-        Map<TopicPartition, Set<Payload>> visible = new TreeMap<>();
+        visible.clear();
         partitions.forEach(clients ->
                 visible.put(clients.partition(), readerOf(clients).check(holders.apply(clients.partition()))));
-        byLabel.values().stream().filter(each -> each.isCommitAsked).forEach(each -> check(each, visible));
+        byLabel.values().stream().filter(each -> each.isCommitAsked).forEach(this::check);
     }
 
-    private void check(WrittenTransaction transaction, Map<TopicPartition, Set<Payload>> visible) {
+    private void check(WrittenTransaction transaction) {
         Map<TopicPartition, Boolean> outcomes = new TreeMap<>();
         Map<TopicPartition, Boolean> restored = new TreeMap<>();
         for (WrittenTransaction.Part part : transaction.parts) {
