@@ -237,7 +237,6 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
     @Override
     public void onAsked(int node, String key, boolean isWrite) {
-        BucketShelf shelf = shelfOf(key);
         boolean isRepair = bucket.wasSpoilt(key.replace(".damaged", ""));
         if (!isWrite && !isRepair) {
             checkSuccessorOf(key);
