@@ -122,7 +122,9 @@ final class BaseCheck {
         Set<Pack> rows = new LinkedHashSet<>(
                 bad.stream().map(pack -> pack.at(Optional.empty())).toList());
         ArchivedLog log = ArchivedLog.list(new BucketShelf(shelf.bucket(), former, shelf.group()));
-        return Intact.read(log::newestManifest).stream()
+        return log.manifests().stream()
+                .flatMap(item -> Intact.read(() -> ArchiveManifest.get(log.shelf(), item.name())).stream())
+                .limit(1)
                 .flatMap(manifest -> manifest.base().packs().stream())
                 .filter(pack -> rows.contains(pack.at(Optional.empty()))
                         && faultOf(pack).isEmpty())
@@ -156,7 +158,7 @@ final class BaseCheck {
         return losses;
     }
 
-    /** The newest manifest from before all these packs. */
+    /** The newest intact manifest from before all these packs. */
     private Optional<GroupCut> olderThan(List<Pack> bad) {
         StepName first = Collections.min(
                 bad.stream().map(pack -> pack.location().orElseThrow().step()).toList());
@@ -167,6 +169,10 @@ final class BaseCheck {
                 .forEach(later::add);
         ArchivedLog log =
                 all.inHistoryOf(cut.manifest().base().name().generation()).only(at -> !later.contains(at));
+        return wholeCutIn(log).or(() -> wholeCutIn(Intact.manifestsOf(log)));
+    }
+
+    private Optional<GroupCut> wholeCutIn(ArchivedLog log) {
         return Intact.read(() -> with(log, log.manifestFor(cut.lastIndex())))
                 .filter(older -> badIn(older.manifest().base()).isEmpty()
                         && Intact.faultOf(older::snapshot).isEmpty()

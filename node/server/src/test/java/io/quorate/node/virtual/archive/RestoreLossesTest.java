@@ -27,6 +27,7 @@ import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.partition.LossMarker;
@@ -585,6 +586,36 @@ class RestoreLossesTest {
         assertEquals(1, restore(RestoreRequest.Reach.EXACT).plan().replaced().size());
         source.cluster.delete(TIERED.topic()).value();
         assertTrue(restoreTopic(TIERED.topic()).contains("other objects have the records"));
+    }
+
+    private ArchivedLog logOf(TopicPartition partition) {
+        return source.log(VirtualCluster.marks(source.cluster.leader(partition), partition)
+                .groupId());
+    }
+
+    @Test
+    @DisplayName("finds the original of a lost pack although the newest manifest of the former folder is damaged")
+    void originalBehindDamagedManifest() {
+        fill();
+        ArchivedLog former = logOf(TIERED);
+        source = restore(RestoreRequest.Reach.EXACT).machines();
+        flip(former.shelf().keyOf(former.manifests().get(0).name()), 20);
+        bucket.objects.remove(firstPackOf(TIERED));
+
+        assertEquals(1, restore(RestoreRequest.Reach.EXACT).plan().replaced().size());
+    }
+
+    @Test
+    @DisplayName("goes further back if the manifests before a lost pack are damaged")
+    void olderBehindDamagedManifest() {
+        fill();
+        ArchivedLog log = logOf(TABLE);
+        List<Pack> packs = log.newestManifest().base().packs();
+        bucket.objects.remove(
+                log.shelf().keyOfPack(packs.get(packs.size() - 1).location().orElseThrow()));
+        log.manifests().stream().skip(1).forEach(item -> flip(log.shelf().keyOf(item.name()), 20));
+
+        assertEquals(1, restore(RestoreRequest.Reach.EXACT).plan().replaced().size());
     }
 
     @Test
