@@ -74,6 +74,11 @@ public final class ClusterArchive {
             }
 
             @Override
+            public Optional<GroupName> nameOf(long groupId) {
+                return node.registry().nameOf(groupId);
+            }
+
+            @Override
             public Supplier<List<UnledGroup>> unledGroups(long fromMillis) {
                 StoredArchive state = node.registry().archive();
                 long nowMillis = node.time().millis();

@@ -4,18 +4,20 @@ package io.quorate.node.archive.receipts;
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.archive.ObjectReading;
 import io.quorate.node.replication.archive.UnledGroup;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketShelf;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 
-/** Finds in the receipts of a folder the groups that have ended, without reading each receipt. Blocks. */
+/** Finds in the receipts of a folder the groups and the histories that have ended, without reading each receipt. Blocks. */
 final class UnledGroups {
     private final BucketShelf shelf;
     private final String label;
@@ -92,18 +94,19 @@ final class UnledGroups {
         return found;
     }
 
-    /** Group ids are never used again, so two receipts tell whether a group has ended between them. */
+    /** Group ids are never used again, and generations only rise. So two receipts tell whether anything may have ended between them. */
     private void findBetween(Read older, Read newer) {
-        Set<Long> left = new TreeSet<>();
-        newer.content().getEndsList().forEach(end -> left.add(end.getGroupId()));
-        List<ArchivedEnd> ended = older.content().getEndsList().stream()
-                .filter(end -> !left.contains(end.getGroupId()))
-                .toList();
-        if (ended.isEmpty()
+        Map<Long, Long> before = generationsOf(older);
+        Map<Long, Long> left = generationsOf(newer);
+        // A group that has begun between them may have had a break too.
+        LongPredicate mayHaveBreak =
+                groupId -> Breaks.lieBetween(before.getOrDefault(groupId, 0L), left.getOrDefault(groupId, 0L));
+        if (left.keySet().containsAll(before.keySet())
+                && left.keySet().stream().noneMatch(mayHaveBreak::test)
                 && LongStream.range(
                                 older.content().getNextGroupId(),
                                 newer.content().getNextGroupId())
-                        .allMatch(left::contains)) {
+                        .allMatch(left::containsKey)) {
             return;
         }
         int middle = (older.place() + newer.place() + 1) / 2;
@@ -114,7 +117,21 @@ final class UnledGroups {
                             findBetween(older, between);
                             findBetween(between, newer);
                         },
-                        () -> ended.forEach(end -> add(end, newer.content().getUntilMs())));
+                        () -> older.content().getEndsList().forEach(end -> {
+                            if (!left.containsKey(end.getGroupId())) {
+                                add(end, newer.content().getUntilMs());
+                            } else if (end.getIndex() > 0 && mayHaveBreak.test(end.getGroupId())) {
+                                // A restore to any later time takes the history that the newer receipt names.
+                                add(end, older.content().getUntilMs() + 1);
+                            }
+                        }));
+    }
+
+    /** By group id. */
+    private static Map<Long, Long> generationsOf(Read receipt) {
+        Map<Long, Long> generations = new TreeMap<>();
+        receipt.content().getEndsList().forEach(end -> generations.put(end.getGroupId(), end.getTerm()));
+        return generations;
     }
 
     private void add(ArchivedEnd end, long untilMillis) {

@@ -5,6 +5,7 @@ import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.archive.receipts.Receipt;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
@@ -45,45 +46,78 @@ public final class Verification {
     /** Earlier times may have expired. A cluster goes on deleting while its receipts stall, but keeps the last ones. */
     private final long keptFromMillis;
 
+    /** The end of one history of a group, with the time of the last receipt that names it. */
+    private record Reach(ArchivedEnd end, long untilMillis) {
+        Reach join(Reach other) {
+            return new Reach(isLater(end, other.end) ? end : other.end, Math.max(untilMillis, other.untilMillis));
+        }
+    }
+
     private Verification(Folder folder, long nowMillis, Listener listener) {
-        this.keptFromMillis = folder.receipts().stream()
+        this.keptFromMillis = keptFromMillis(folder, nowMillis);
+        this.folder = folder;
+        this.listener = listener;
+    }
+
+    private static long keptFromMillis(Folder folder, long nowMillis) {
+        return folder.receipts().stream()
                 .skip(Math.max(0, folder.receipts().size() - ArchiveSetup.LAST_RECEIPTS))
                 .mapToLong(Receipt::untilMillis)
                 .reduce(
                         Math.max(nowMillis, folder.untilMillis())
                                 - folder.last().getKeepMs(),
                         Math::min);
-        this.folder = folder;
-        this.listener = listener;
     }
 
     public static void run(Folder folder, long nowMillis, RestorePoint.Workers workers, Listener listener) {
         Verification verification = new Verification(folder, nowMillis, listener);
         BucketShelf receipts = Receipt.shelfOf(folder.bucket(), folder.id());
-        // By group id: the end in the last receipt that has the group.
-        Map<Long, ArchivedEnd> ends = Collections.synchronizedMap(new TreeMap<>());
+        // By group id: one for each history that a kept receipt names.
+        Map<Long, List<Reach>> ends = Collections.synchronizedMap(new TreeMap<>());
         workers.forEach(
                 folder.receipts(),
                 receipt -> verification.check(receipts, receipt.name(), () -> {
                     ArchiveReceipt content = receipt.get(receipts);
                     listener.onRead(content.getSerializedSize());
                     if (receipt.untilMillis() >= verification.keptFromMillis) {
-                        content.getEndsList()
-                                .forEach(end -> ends.merge(
-                                        end.getGroupId(), end, (one, other) -> isLater(one, other) ? one : other));
+                        content.getEndsList().stream()
+                                .filter(end -> end.getIndex() > 0)
+                                .forEach(end -> ends.compute(
+                                        end.getGroupId(),
+                                        (groupId, known) -> with(
+                                                known == null ? List.of() : known,
+                                                new Reach(end, receipt.untilMillis()))));
                     }
                 }));
         Folder.groupIds(folder.bucket(), folder.id())
                 .forEach(groupId -> ends.putIfAbsent(
-                        groupId, ArchivedEnd.newBuilder().setGroupId(groupId).build()));
-        workers.forEach(List.copyOf(ends.values()), verification::checkGroup);
+                        groupId,
+                        List.of(new Reach(
+                                ArchivedEnd.newBuilder().setGroupId(groupId).build(), folder.untilMillis()))));
+        workers.forEach(ends.values().stream().flatMap(List::stream).toList(), verification::checkHistory);
+    }
+
+    private static List<Reach> with(List<Reach> known, Reach added) {
+        List<Reach> histories = new ArrayList<>();
+        Reach joined = added;
+        for (Reach other : known) {
+            if (Breaks.lieBetween(
+                    0, Math.abs(other.end().getTerm() - added.end().getTerm()))) {
+                histories.add(other);
+            } else {
+                joined = joined.join(other);
+            }
+        }
+        histories.add(joined);
+        return histories;
     }
 
     private static boolean isLater(ArchivedEnd one, ArchivedEnd other) {
         return one.getTerm() != other.getTerm() ? one.getTerm() > other.getTerm() : one.getIndex() > other.getIndex();
     }
 
-    private void checkGroup(ArchivedEnd end) {
+    private void checkHistory(Reach history) {
+        ArchivedEnd end = history.end();
         ArchivedLog all = folder.logOf(end.getGroupId());
         ArchivedLog log = end.getIndex() > 0 ? all.inHistoryOf(end.getTerm()) : all.inLastHistory();
         BucketShelf shelf = log.shelf();
@@ -105,14 +139,14 @@ public final class Verification {
                     if (manifest.wholeSinceMillis() == manifest.madeMillis()) {
                         listener.onGap(end.getGroupId(), manifest.madeMillis());
                     } else {
-                        lacks(shelf, reachBefore);
+                        lacks(shelf, reachBefore, manifest.madeMillis());
                     }
                 }
             });
             reach = Math.max(reach, log.reachFrom(item.at().firstIndex()));
         }
         if (reach < end.getIndex()) {
-            lacks(shelf, reach);
+            lacks(shelf, reach, history.untilMillis() < folder.untilMillis() ? history.untilMillis() : Long.MAX_VALUE);
         }
         for (ArchivedLog.Item pack : log.packsByFirstIndex(0)) {
             if (seen.add(pack.name())) {
@@ -162,7 +196,13 @@ public final class Verification {
         Intact.readPack(shelf, at, step, part, bytes, listener::onRead);
     }
 
-    private void lacks(BucketShelf shelf, long reach) {
+    /** @param untilMillis no later time needs those entries. It may have expired since this verification began */
+    private void lacks(BucketShelf shelf, long reach, long untilMillis) {
+        if (Folder.read(folder.bucket(), folder.id(), fault -> {})
+                .filter(now -> untilMillis < keptFromMillis(now, 0))
+                .isPresent()) {
+            return;
+        }
         listener.onFault(new BucketException(
                 ArchiveTrouble.Kind.MISSING, shelf.keyOf(""), "has no pack with index " + (reach + 1), null));
     }

@@ -109,12 +109,13 @@ public record ArchiveManifest(
     ArchiveManifest after(
             ArchiveManifest predecessor, long nowMillis, boolean endsGap, long expiredBefore, ArchiveSetup setup) {
         List<Ancestor> kept = new ArrayList<>(predecessor.lineage());
+        // The newest expired one must stay, because a deletion by it may have taken all before it.
+        while (kept.size() > 1 && kept.get(1).madeMillis() < expiredBefore) {
+            kept.remove(0);
+        }
         int last = kept.size() - 1;
         if (last >= 2 && kept.get(last).madeMillis() - kept.get(last - 2).madeMillis() < setup.deletionMillis()) {
             kept.remove(last - 1);
-        }
-        while (kept.size() > 1 && kept.get(1).madeMillis() < expiredBefore) {
-            kept.remove(0);
         }
         if (kept.size() > MAX_ANCESTORS) {
             // The one with the closest neighbours goes. If the oldest went, none would ever expire.
@@ -160,10 +161,10 @@ public record ArchiveManifest(
                         whole.stream().findFirst().filter(first -> wholeSinceMillis > 0 || first.snapshotIndex() == 1));
     }
 
-    /** A time from which on the manifests need no entry up to this index. */
-    long passedMillis(long index) {
+    /** A time from which on a restore needs no entry up to this index. It cannot begin at an ancestor that the list lacks. */
+    long passedMillis(long index, Set<String> listed) {
         return ancestors.stream()
-                .filter(each -> each.snapshotIndex() >= index)
+                .filter(each -> each.snapshotIndex() >= index && listed.contains(each.name()))
                 .mapToLong(Ancestor::madeMillis)
                 .findFirst()
                 .orElse(madeMillis);

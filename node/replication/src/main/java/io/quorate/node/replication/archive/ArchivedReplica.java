@@ -2,6 +2,7 @@
 package io.quorate.node.replication.archive;
 
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.replica.Replica;
 import java.util.List;
@@ -30,6 +31,11 @@ public interface ArchivedReplica {
     /** Only the registry knows any that a restore from this time on needs. The supplier blocks, and may run on any thread. */
     default Supplier<List<UnledGroup>> unledGroups(long fromMillis) {
         return List::of;
+    }
+
+    /** Only the registry knows the names of partitions. */
+    default Optional<GroupName> nameOf(long groupId) {
+        return Optional.empty();
     }
 
     /** Only on a leader. False while a member may hold another base, and so may need other objects. */

@@ -202,6 +202,7 @@ final class FolderCheck {
             }
             Manifest held = replica.base().manifest();
             then.accept(new Inventory(
+                    all,
                     archiver.ownAmong(all),
                     manifest,
                     archivedIndex,
@@ -231,7 +232,7 @@ final class FolderCheck {
                         Consumer<List<Flaw>> judge = all -> {
                             suspects.removeAll(asked);
                             readBack.onListed(found.objects);
-                            note(inventory, all);
+                            note(inventory.manifest(), found.sizes.keySet(), all);
                             mend(found, mendings);
                         };
                         if (found.flawsByList.isEmpty()
@@ -252,6 +253,7 @@ final class FolderCheck {
         final Inventory inventory;
         final Map<String, Need> needs;
         final List<ArchivedObject> objects;
+        final Map<String, Long> sizes;
         final List<Flaw> flawsByList;
         final ObjectReading reading;
 
@@ -263,7 +265,7 @@ final class FolderCheck {
             needs = inventory.needs(earlier);
             objects = needs.values().stream().map(Need::object).toList();
             flawsByList = inventory.flaws(needs.values(), Set.of());
-            Map<String, Long> sizes = inventory.sizes();
+            sizes = inventory.sizes();
             List<ArchivedObject> doubted = new ArrayList<>();
             for (ArchivedObject object : objects) {
                 String name = object.name();
@@ -283,14 +285,13 @@ final class FolderCheck {
         }
     }
 
-    private void note(Inventory inventory, List<Flaw> found) {
+    private void note(ArchiveManifest manifest, Set<String> listed, List<Flaw> found) {
         if (found.size() > flaws.size()) {
             LOG.warn("{}: in the archive, {}", replica.name(), causeOf(leader.shelf(), found));
         } else if (found.isEmpty() && !flaws.isEmpty()) {
             LOG.info("{}: the archive is whole again", replica.name());
         }
         flaws = found;
-        ArchiveManifest manifest = inventory.manifest();
         Map<String, Long> replaced = new TreeMap<>();
         flawed.clear();
         for (Flaw flaw : found) {
@@ -300,7 +301,7 @@ final class FolderCheck {
             if (flaw.use() == Use.EARLIER) {
                 long millis = isNamed
                         ? manifest.madeMillis()
-                        : manifest.passedMillis(object.at().lastIndex());
+                        : manifest.passedMillis(object.at().lastIndex(), listed);
                 replaced.put(
                         object.name(),
                         Math.min(

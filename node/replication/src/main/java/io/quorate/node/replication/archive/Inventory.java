@@ -19,6 +19,7 @@ import java.util.function.BiConsumer;
 /**
  * Compares a list of a group's folder with all that readers and restores need. It asks the bucket nothing. Any thread.
  *
+ * @param all the whole list. After a break, the replica's base may still name packs of the history before
  * @param log the objects of the leader's history
  * @param manifest the newest before the list began
  * @param archivedIndex as of then
@@ -26,6 +27,7 @@ import java.util.function.BiConsumer;
  * @param oldest the manifest for the earliest time that is kept; empty if that time needs the entries from index 1 on
  */
 record Inventory(
+        ArchivedLog all,
         ArchivedLog log,
         ArchiveManifest manifest,
         long archivedIndex,
@@ -118,7 +120,7 @@ record Inventory(
     /** By name. */
     Map<String, Long> sizes() {
         Map<String, Long> sizes = new TreeMap<>();
-        log.items().forEach(item -> sizes.put(item.name(), item.bytes()));
+        all.items().forEach(item -> sizes.put(item.name(), item.bytes()));
         return sizes;
     }
 

@@ -90,6 +90,13 @@ final class UnledCheck {
                 }));
     }
 
+    private String labelOf(UnledGroup group) {
+        return source.nameOf(group.end().getGroupId())
+                .filter(name -> group.shelf().folder() == leader.shelf().folder())
+                .map(GroupName::label)
+                .orElse(group.label());
+    }
+
     private final class Round {
         private final Iterator<UnledGroup> groups;
         private final CheckCursor.Span span = cursor.due();
@@ -147,7 +154,8 @@ final class UnledCheck {
             failure = Optional.of(fault);
             postponed.put(folder, spanOf(group).fromMillis());
             oldSuspects.stream().filter(key -> key.startsWith(folder)).forEach(suspects::add);
-            Optional.ofNullable(faults.get(group.label())).ifPresent(known -> found.putIfAbsent(group.label(), known));
+            Optional.ofNullable(faults.get(labelOf(group)))
+                    .ifPresent(known -> found.putIfAbsent(labelOf(group), known));
             next();
         }
 
@@ -174,12 +182,12 @@ final class UnledCheck {
                 if (!flaws.isEmpty()) {
                     ArchiveFault fault = new ArchiveFault(
                             ArchiveFault.Harm.HISTORY,
-                            group.label(),
+                            labelOf(group),
                             ArchiveFault.NO_RECORDS,
                             FolderCheck.causeOf(group.shelf(), flaws),
                             group.untilMillis());
                     found.merge(
-                            group.label(),
+                            labelOf(group),
                             fault,
                             (one, other) -> one.beforeMillis() >= other.beforeMillis() ? one : other);
                 }
@@ -222,6 +230,7 @@ final class UnledCheck {
                     .orElse(ArchiveManifest.NONE);
             Optional<String> oldest = newest.startFor(fromMillis).map(ArchiveManifest.Ancestor::name);
             inventory = new Inventory(
+                    log,
                     log,
                     newest,
                     endIndex,

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.archive;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.testing.MemoryBucket;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -13,6 +15,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ArchiveManifestTest {
     private final ArchiveSetup setup = new ArchiveSetup(
             new MemoryBucket("memory://b"), Runnable::run, Runnable::run, 50_000, 60_000, ArchiveSetup.Checks.DEFAULT);
+
+    @Test
+    @DisplayName("keeps the ancestor by which a deletion may have run, however close its neighbours are")
+    void keepsNewestExpired() {
+        ArchiveManifest manifest = ArchiveManifest.NONE;
+        for (long nowMillis = 100; nowMillis <= 300; nowMillis += 100) {
+            manifest = ArchiveManifest.NONE.after(manifest, nowMillis, false, 0, setup);
+        }
+
+        manifest = ArchiveManifest.NONE.after(manifest, 200_000, false, 250, setup);
+
+        assertEquals(200, manifest.startFor(250).orElseThrow().madeMillis());
+    }
 
     @ParameterizedTest(name = "after {0} s")
     @ValueSource(ints = {60, 200, 300, 1_000})

@@ -31,7 +31,15 @@ class BucketFaultTableTest {
     enum Topic {
         PLAIN,
         COMPACTED,
-        TIERED
+        TIERED;
+
+        TopicSettings settings() {
+            return switch (this) {
+                case PLAIN -> TopicSettings.DEFAULT;
+                case COMPACTED -> TopicSettings.DEFAULT.compacted();
+                case TIERED -> CheckedBucket.TIERED;
+            };
+        }
     }
 
     enum Harm {
@@ -66,14 +74,7 @@ class BucketFaultTableTest {
     @DisplayName("is mended or named within one pass, and a healthy cluster restores exactly:")
     void table(Topic topic, Harm harm) {
         prng = new Prng(ClusterSeed.of((topic + " " + harm).hashCode()));
-        checked = new CheckedBucket(
-                harm == Harm.LOST ? 3 : 1,
-                CheckedBucket.QUICK,
-                switch (topic) {
-                    case PLAIN -> TopicSettings.DEFAULT;
-                    case COMPACTED -> TopicSettings.DEFAULT.compacted();
-                    case TIERED -> CheckedBucket.TIERED;
-                });
+        checked = new CheckedBucket(harm == Harm.LOST ? 3 : 1, CheckedBucket.QUICK, topic.settings());
         for (int interval = 0; interval < 3; interval++) {
             checked.write(21 + prng.nextInt(3));
             checked.settle();

@@ -58,10 +58,17 @@ final class CheckedBucket {
     private int written;
 
     CheckedBucket(int nodes, ArchiveSetup.Checks checks, TopicSettings settings) {
+        this(nodes, checks, settings, ArchivedCluster.KEEP_MILLIS);
+    }
+
+    CheckedBucket(int nodes, ArchiveSetup.Checks checks, TopicSettings settings, long keepMillis) {
         archived = ArchivedCluster.stopped(nodes);
         cluster = archived.cluster;
         bucket = archived.bucket;
-        cluster.all().forEach(node -> node.checks = checks);
+        cluster.all().forEach(node -> {
+            node.checks = checks;
+            node.keepMillis = keepMillis;
+        });
         archived.start();
         topic = new CompactedTopic(cluster, settings);
     }

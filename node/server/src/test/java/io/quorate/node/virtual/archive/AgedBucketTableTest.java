@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.archive;
+
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.StorageException;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.archive.receipts.Receipt;
+import io.quorate.node.archive.restore.Folder;
+import io.quorate.node.archive.restore.Holdings;
+import io.quorate.node.archive.restore.RestorePoint;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.virtual.ClusterSeed;
+import io.quorate.node.virtual.StoredFrame;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.archive.BucketFaultTableTest.Topic;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.EntryType;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Each row of the table draws one object. {@code -Daged.all=true} loses and damages each in turn. */
+@Tag("tables")
+@DisplayName("In an archive with expired times and trims,")
+class AgedBucketTableTest {
+    private static final long KEEP_MILLIS = 36_000;
+
+    private CheckedBucket checked;
+    private VirtualCluster cluster;
+
+    private void create(Topic topic, int nodes) {
+        checked = new CheckedBucket(nodes, CheckedBucket.QUICK, topic.settings(), KEEP_MILLIS);
+        cluster = checked.cluster;
+    }
+
+    /** The kept times begin at a manifest that has expired long ago. */
+    private void age(Topic topic, boolean hasBreak) {
+        create(topic, hasBreak ? 3 : 1);
+        checked.write(70);
+        trim(40);
+        cluster.run(KEEP_MILLIS + 12_000);
+        checked.write(5);
+        checked.archived.awaitReceipt();
+        checked.write(45);
+        trim(70);
+        if (hasBreak) {
+            breakLog();
+        }
+    }
+
+    private void trim(long offset) {
+        checked.archived.awaitReceipt();
+        cluster.trim(CheckedBucket.TABLE, offset).value();
+        checked.archived.awaitReceipt();
+    }
+
+    /** Two replicas lose the end of their logs, and the third lags. */
+    private void breakLog() {
+        long generation = lastGeneration();
+        cluster.node(3).kill();
+        checked.write(2);
+        checked.archived.awaitReceipt();
+        for (VirtualNode node : cluster.running()) {
+            StoredFrame third = StoredFrame.killAndList(node, EntryType.RECORDS).get(2);
+            byte[] bytes = Arrays.copyOf(node.disk().contents(third.segment()), third.position() + 8192);
+            Arrays.fill(bytes, third.position(), bytes.length, (byte) 0xAA);
+            node.disk().plant(third.segment(), bytes);
+        }
+        cluster.all().forEach(VirtualNode::start);
+        cluster.run(6_000);
+        VirtualCluster.Answer<LostRecords> accepted = new VirtualCluster.Answer<>();
+        cluster.node(1).api().acceptLoss(CheckedBucket.TABLE, Set.of(), accepted::take);
+        cluster.await("an answer", accepted::isThere);
+        accepted.value();
+        checked.archived.awaitReceipt();
+        assertTrue(Breaks.lieBetween(generation, lastGeneration()));
+    }
+
+    private long lastGeneration() {
+        return checked.log().inLastHistory().items().get(0).at().step().generation();
+    }
+
+    private String oldestManifest() {
+        List<ArchivedLog.Item> all = checked.log().manifests();
+        return checked.log().shelf().keyOf(all.get(all.size() - 1).name());
+    }
+
+    @Test
+    @DisplayName("the loss of the manifest at which the kept times begin is named until they have expired")
+    void expiredManifest() {
+        age(Topic.PLAIN, false);
+
+        assertNotEquals(List.of(), timesLostWith(oldestManifest(), true));
+
+        cluster.run(KEEP_MILLIS);
+        assertSilent();
+    }
+
+    @Test
+    @DisplayName("damage from before a break is named until its times have expired")
+    void beforeBreak() {
+        age(Topic.PLAIN, true);
+        ArchivedLog old = checked.log().inHistoryOf(1);
+        String tail = old.packsByFirstIndex(old.highestIndex() - 1).get(0).name();
+
+        assertNotEquals(List.of(), timesLostWith(old.shelf().keyOf(tail), false));
+
+        assertTrue(checked.status().findings().toString().contains("a restore of table/0 to a time before"));
+        cluster.run(KEEP_MILLIS);
+        assertSilent();
+    }
+
+    @Test
+    @DisplayName("a loss from before a break is named too if the topic is younger than the first receipt")
+    void youngTopic() {
+        create(Topic.PLAIN, 3);
+        checked.write(40);
+        checked.settle();
+        String key = checked.keyOf(checked.firstPack());
+        breakLog();
+
+        assertNotEquals(List.of(), timesLostWith(key, true));
+    }
+
+    @Test
+    @DisplayName("the history before a break expires without an alarm, even during a verification")
+    void expiryOfBreak() {
+        age(Topic.PLAIN, true);
+        int[] receiptsLeft = {folder().receipts().size()};
+
+        List<String> faults = checked.archived.faults(() -> {
+            if (--receiptsLeft[0] == 0) {
+                checked.topic.await("the deletion", () -> {
+                    assertEquals(0, namedUntilMillis());
+                    return checked.log().inHistoryOf(1).items().isEmpty();
+                });
+            }
+        });
+
+        assertEquals(List.of(), withoutGaps(faults));
+        checked.runOnePass();
+        assertSilent();
+    }
+
+    @Test
+    @DisplayName("the packs that a tiered topic still reads from before a break are not taken for missing")
+    void tieredAfterBreak() {
+        age(Topic.TIERED, true);
+        assertSilent();
+        checked.runOnePass();
+        assertSilent();
+    }
+
+    @ParameterizedTest(name = "{0} topic, with a break: {1}")
+    @CsvSource({"PLAIN,false", "PLAIN,true", "COMPACTED,false", "COMPACTED,true", "TIERED,false", "TIERED,true"})
+    @DisplayName("each kept time restores without any one object, or both the status and a verification name it:")
+    void table(Topic topic, boolean hasBreak) {
+        age(topic, hasBreak);
+        int cases = 2 * keys().size();
+        if (Boolean.getBoolean("aged.all")) {
+            assertAll(IntStream.range(0, cases).mapToObj(each -> () -> {
+                age(topic, hasBreak);
+                tryCase(each);
+            }));
+        } else {
+            tryCase(new Prng(ClusterSeed.of((topic + " " + hasBreak).hashCode())).nextInt(cases));
+        }
+    }
+
+    private void tryCase(int number) {
+        timesLostWith(keys().get(number / 2), number % 2 == 0);
+    }
+
+    /** All objects of the partition. The registry's packs and the receipts are many and alike, so three of each stand for them. */
+    private List<String> keys() {
+        List<String> keys = new ArrayList<>(keysOf(checked.log().shelf()));
+        for (BucketShelf shelf :
+                List.of(checked.archived.log(0).shelf(), Receipt.shelfOf(checked.bucket, folder().id()))) {
+            List<String> all = keysOf(shelf);
+            keys.addAll(List.of(all.get(0), all.get(all.size() / 2), all.get(all.size() - 1)));
+        }
+        return keys;
+    }
+
+    private static List<String> keysOf(BucketShelf shelf) {
+        return shelf.list().stream().map(shelf::keyOf).toList();
+    }
+
+    /** Spoils an object, and demands that each time which then fails is named. */
+    private List<Long> timesLostWith(String key, boolean isMissing) {
+        assertSilent();
+        Map<Long, Optional<Long>> before = restoredEnds();
+        assertFalse(before.containsValue(Optional.<Long>empty()), before::toString);
+        if (isMissing) {
+            checked.bucket.objects.remove(key);
+        } else {
+            checked.flip(key, checked.bucket.objects.get(key).length / 2);
+        }
+
+        checked.runOnePass();
+
+        String what = key + (isMissing ? " is missing" : " is damaged");
+        List<Long> lost = new ArrayList<>();
+        restoredEnds().forEach((millis, end) -> {
+            if (end.isPresent()) {
+                assertEquals(before.getOrDefault(millis, end), end, what);
+            } else {
+                lost.add(millis);
+            }
+        });
+        long namedMillis = namedUntilMillis();
+        assertAll(
+                what + ", and these times fail: " + lost,
+                () -> assertTrue(
+                        lost.stream().allMatch(millis -> millis < namedMillis),
+                        "the status names those before " + namedMillis),
+                () -> assertTrue(
+                        lost.isEmpty()
+                                || !withoutGaps(checked.archived.faults()).isEmpty(),
+                        "the verification is silent"));
+        return lost;
+    }
+
+    private Folder folder() {
+        return Folder.list(checked.bucket).get(0);
+    }
+
+    /** By the time of each kept receipt: the partition's next offset, or empty if the restore is not whole. */
+    private Map<Long, Optional<Long>> restoredEnds() {
+        Folder folder = folder();
+        Map<Long, Optional<Long>> ends = new TreeMap<>();
+        folder.receipts().stream()
+                .map(Receipt::untilMillis)
+                .filter(millis -> millis > cluster.currentTimeMillis() - KEEP_MILLIS + Receipt.SKEW_MILLIS)
+                .forEach(millis -> ends.put(millis, restoredEnd(folder, millis)));
+        return ends;
+    }
+
+    private Optional<Long> restoredEnd(Folder folder, long millis) {
+        long groupId = checked.topic.groupId;
+        try {
+            return Optional.of(Holdings.of(
+                            RestorePoint.find(folder, OptionalLong.of(millis), RestorePoint.Workers.ONE),
+                            Long.MAX_VALUE))
+                    .filter(all -> all.losses().isEmpty())
+                    .map(all -> all.has(groupId) ? all.cut(groupId).nextOffset() : 0);
+        } catch (RecoveryRefusedException | StorageException refused) {
+            return Optional.empty();
+        }
+    }
+
+    /** The status warns of the times before this one. */
+    private long namedUntilMillis() {
+        return cluster.running().stream()
+                .flatMap(node -> node.api().view().ofServices().getArchive().getDamageList().stream())
+                .mapToLong(damage -> damage.getBeforeMs() == 0 ? Long.MAX_VALUE : damage.getBeforeMs())
+                .reduce(0, Math::max);
+    }
+
+    /** A break leaves a gap between two receipts. */
+    private static List<String> withoutGaps(List<String> faults) {
+        return faults.stream().filter(fault -> !fault.startsWith("a gap")).toList();
+    }
+
+    private void assertSilent() {
+        assertEquals(
+                0,
+                namedUntilMillis(),
+                () -> checked.health().sentence() + checked.status().findings());
+        assertEquals(List.of(), withoutGaps(checked.archived.faults()));
+    }
+}
