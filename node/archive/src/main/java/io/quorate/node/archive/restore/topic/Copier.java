@@ -7,12 +7,14 @@ import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Result;
 import io.quorate.node.archive.api.TopicRestore;
+import io.quorate.node.archive.restore.Intact;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.Restores;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupName;
@@ -36,6 +38,10 @@ final class Copier {
     private static final long RETRY_MILLIS = 1_000;
     private static final long SLOW_START_MILLIS = 10_000;
 
+    // The pause between two checks of the origins doubles, because a start may wait long for its nodes.
+    private static final long FIRST_CHECK_MILLIS = 2_000;
+    private static final long LONGEST_CHECK_PAUSE_MILLIS = 300_000;
+
     /** Bytes may be damaged in transit. So an object counts as damaged only after this many attempts. */
     private static final int ATTEMPTS = 3;
 
@@ -50,6 +56,12 @@ final class Copier {
 
         /** How long the present partition has been without a leader. */
         long waitedMillis;
+
+        /** The origins are checked when a partition has waited this long. */
+        long checkDueMillis = FIRST_CHECK_MILLIS;
+
+        /** Present once an origin is known to be missing or damaged. */
+        Optional<StorageException> lostOrigin = Optional.empty();
 
         /** Present from a failure of the bucket until the next step that works. */
         Optional<ArchiveTrouble> trouble = Optional.empty();
@@ -167,9 +179,52 @@ final class Copier {
             GroupName group =
                     new GroupName(partitions.get(progress.partition).groupId(), restore.getTopic(), progress.partition);
             boolean isLed = context.locator().leaderOf(group).isPresent();
+            if (!isLed && progress.lostOrigin.isPresent()) {
+                commit(
+                        progress,
+                        Restores.failed(
+                                restore,
+                                "its replicas cannot begin: "
+                                        + progress.lostOrigin.orElseThrow().getMessage()));
+                return;
+            }
+            if (!isLed && progress.waitedMillis >= progress.checkDueMillis) {
+                checkOrigins(progress, partitions);
+            }
             progress.partition += isLed ? 1 : 0;
             progress.waitedMillis = isLed ? 0 : progress.waitedMillis + POLL_MILLIS;
             resume(progress, isLed ? 0 : POLL_MILLIS);
+        }
+    }
+
+    /** This node need not be a founder, so it reads for itself. A founder starts no partition until it has all its origins. */
+    private void checkOrigins(Progress progress, List<TopicState.PartitionState> partitions) {
+        StoredRestore restore = progress.restore;
+        Bucket bucket = archive.setup().bucket();
+        long nextMillis = progress.waitedMillis + Math.min(progress.waitedMillis, LONGEST_CHECK_PAUSE_MILLIS);
+        progress.checkDueMillis = Long.MAX_VALUE;
+        context.registryLoop()
+                .offload(
+                        archive.setup().uploads(),
+                        () -> Archive.contained(
+                                new BucketShelf(bucket, restore.getFolder(), restore.getGroupId()),
+                                () -> partitions.stream()
+                                        .flatMap(partition ->
+                                                faultOfOrigin(bucket, restore, partition.groupId()).stream())
+                                        .findFirst()),
+                        lost -> {
+                            progress.lostOrigin = lost;
+                            progress.checkDueMillis = nextMillis;
+                        },
+                        outage -> progress.checkDueMillis = nextMillis);
+    }
+
+    private static Optional<StorageException> faultOfOrigin(Bucket bucket, StoredRestore restore, long groupId) {
+        for (int attempt = 1; ; attempt++) {
+            Optional<StorageException> fault = Intact.faultOf(() -> PartitionCopy.originOf(bucket, restore, groupId));
+            if (fault.isEmpty() || attempt == ATTEMPTS) {
+                return fault;
+            }
         }
     }
 

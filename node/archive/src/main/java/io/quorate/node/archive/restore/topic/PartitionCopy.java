@@ -168,6 +168,8 @@ final class PartitionCopy {
             int copied = packs.size();
             try {
                 packTail();
+                // The manifest tells a later leader that all before it was read back.
+                packs.subList(copied, packs.size()).forEach(written -> verify(shelf, written));
                 finish();
             } catch (RuntimeException failure) {
                 packs.subList(copied, packs.size()).clear();
@@ -352,6 +354,7 @@ final class PartitionCopy {
                         nextOffset,
                         PartitionReplay.stateWith(lowWatermark, nextOffset, hasAborted),
                         founders.encode()));
+        ArchiveManifest.getSnapshot(shelf, at);
         Manifest base = source.manifest()
                 .base()
                 .withPacks(packs, nextOffset)
@@ -360,5 +363,6 @@ final class PartitionCopy {
                 .withFloorEntry(first)
                 .successor(step, first);
         new ArchiveManifest(base, Optional.of(at), nextOffset, restore.getBeganMs(), 0, List.of()).put(shelf);
+        ArchiveManifest.get(shelf, manifestOf(restore, groupId));
     }
 }
