@@ -173,7 +173,7 @@ public enum Feature {
 
     /**
      * The registry has the longest {@code archive.keep} of all nodes, and the bucket tells how far it is read back. Notes beside damaged objects do not wait for this: an
-     * older release takes them for remains of uploads.
+     * older release takes them for remains of uploads. The deletion of a topic tells where its partitions end in the archive.
      */
     CHECKED_ARCHIVE(4),
 

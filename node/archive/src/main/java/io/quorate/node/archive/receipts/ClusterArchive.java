@@ -149,10 +149,12 @@ public final class ClusterArchive {
     /**
      * Archives all that these groups have acknowledged, without waiting for the interval. Only on the registry's leader.
      *
-     * @param then gets false if that is not done within the limit
+     * @param then runs when that is done, or else at the limit
      */
-    public void flush(List<Long> groupIds, long limitMillis, Consumer<Boolean> then) {
-        leading().ifPresentOrElse(leader -> leader.flush(groupIds, limitMillis, then), () -> then.accept(false));
+    public void flush(List<Long> groupIds, long limitMillis, Consumer<Flushed> then) {
+        leading()
+                .ifPresentOrElse(
+                        leader -> leader.flush(groupIds, limitMillis, then), () -> then.accept(Flushed.NOTHING));
     }
 
     /** See {@link SegmentUpkeep.Archived}. */

@@ -61,7 +61,7 @@ final class Receipts {
         CHECKED
     }
 
-    private record Flush(List<Long> groupIds, ArchiveRound round, long deadlineMillis, Consumer<Boolean> then) {}
+    private record Flush(List<Long> groupIds, ArchiveRound round, long deadlineMillis, Consumer<Flushed> then) {}
 
     private final ClusterArchive node;
     private final NodeContext context;
@@ -120,7 +120,7 @@ final class Receipts {
     }
 
     /** See {@link ClusterArchive#flush}. */
-    void flush(List<Long> groupIds, long limitMillis, Consumer<Boolean> then) {
+    void flush(List<Long> groupIds, long limitMillis, Consumer<Flushed> then) {
         flushes.add(new Flush(groupIds, rounds.begin(groupIds), now() + limitMillis, then));
         context.registryLoop().schedule(TimeUnit.MILLISECONDS.toNanos(limitMillis), this::answerFlushes);
         soon();
@@ -191,7 +191,7 @@ final class Receipts {
             boolean isDone = rounds.haveFinished(flush.groupIds(), flush.round());
             if (isDone || isOver() || now() >= flush.deadlineMillis()) {
                 flushes.remove(flush);
-                flush.then().accept(isDone);
+                flush.then().accept(new Flushed(isDone, rounds.endsOf(flush.groupIds(), flush.round())));
             }
         }
     }
@@ -386,7 +386,7 @@ final class Receipts {
     private void beginAnew() {
         // The vouches so far are for the old bucket.
         flushes.forEach(
-                flush -> context.registryLoop().execute(() -> flush.then().accept(false)));
+                flush -> context.registryLoop().execute(() -> flush.then().accept(Flushed.NOTHING)));
         flushes.clear();
         receiptedRound = 0;
         rounds = new Rounds(context.registry(), context, term);

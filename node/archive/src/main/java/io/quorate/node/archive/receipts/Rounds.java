@@ -160,6 +160,15 @@ final class Rounds {
         return isNews;
     }
 
+    /** Leaves out the groups that have not finished the round. */
+    List<ArchivedEnd> endsOf(List<Long> groupIds, ArchiveRound round) {
+        return groupIds.stream()
+                .flatMap(groupId -> Stream.ofNullable(groups.get(groupId)))
+                .filter(group -> group.hasFinished(round))
+                .map(group -> group.vouched.getEnd())
+                .toList();
+    }
+
     boolean haveFinished(List<Long> groupIds, ArchiveRound round) {
         return groupIds.stream().map(groups::get).allMatch(group -> group == null || group.hasFinished(round));
     }

@@ -100,7 +100,7 @@ final class LogCut {
 
     /**
      * @param receipt the first that covers the time
-     * @param vouchedBefore the end in an earlier receipt, if that one lacks the group
+     * @param vouchedBefore the end at a flush or in an earlier receipt, if that one lacks the group
      * @param earlierEnd up to this entry, a stamp after the time is from before the clocks were set back
      */
     LogCut(
@@ -244,7 +244,7 @@ final class LogCut {
                 .orElse(new GroupCut(name, log, ArchiveManifest.NONE, 0, 0, isVouched()));
     }
 
-    /** A list cannot show that the last packs are missing. Only a break may have taken back what a receipt has named. */
+    /** A list cannot show that the last packs are missing. Only a break may have taken back what a leader has vouched for. */
     private long knownEndOf(ArchivedLog log) {
         return Math.max(
                 log.highestIndex(),

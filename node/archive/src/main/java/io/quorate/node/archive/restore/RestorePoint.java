@@ -16,6 +16,7 @@ import io.quorate.raft.log.LogEntry;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -135,6 +136,9 @@ public final class RestorePoint {
     private final List<Loss> losses;
     private final long partitionsWithMore;
 
+    /** By group id: ends that were archived between two receipts. */
+    private final Map<Long, ArchivedEnd> flushedEnds = new TreeMap<>();
+
     /** Null until a group lacks an end in {@link #ends}. */
     private @Nullable Map<Long, ArchivedEnd> endsBefore;
 
@@ -145,8 +149,10 @@ public final class RestorePoint {
             Terms terms,
             Predicate<GroupName> isWanted,
             List<GroupName> ending,
+            Collection<ArchivedEnd> flushed,
             Workers workers,
             PlanMemory memory) {
+        flushed.forEach(end -> flushedEnds.put(end.getGroupId(), end));
         this.workers = workers;
         this.memory = memory;
         this.isWanted = isWanted;
@@ -238,7 +244,9 @@ public final class RestorePoint {
         if (endsBefore == null) {
             endsBefore = folder.endsBefore(terms.isPastReceipt() ? Long.MAX_VALUE : millis);
         }
-        return Optional.ofNullable(endsBefore.get(name.groupId()));
+        return Stream.of(endsBefore, flushedEnds)
+                .flatMap(known -> Stream.ofNullable(known.get(name.groupId())))
+                .max(Comparator.comparingLong(ArchivedEnd::getTerm).thenComparingLong(ArchivedEnd::getIndex));
     }
 
     /**
@@ -255,7 +263,14 @@ public final class RestorePoint {
             throw Folder.outside(atMillis.getAsLong(), List.of(folder));
         }
         LongFunction<RestorePoint> at = millis -> new RestorePoint(
-                folder, millis, terms, any -> true, List.of(), workers, new PlanMemory(workers.memoryBytes()));
+                folder,
+                millis,
+                terms,
+                any -> true,
+                List.of(),
+                List.of(),
+                workers,
+                new PlanMemory(workers.memoryBytes()));
         try {
             return atMillis.isPresent() ? at.apply(atMillis.getAsLong()) : latest(folder, at);
         } catch (Causes.Lacking lacking) {
@@ -281,7 +296,9 @@ public final class RestorePoint {
     Optional<RestorePoint> atLastReceipt() {
         try {
             return Optional.of(latest(
-                    folder, at -> new RestorePoint(folder, at, Terms.SHORT, isWanted, List.of(), workers, memory)));
+                    folder,
+                    at -> new RestorePoint(
+                            folder, at, Terms.SHORT, isWanted, List.of(), flushedEnds.values(), workers, memory)));
         } catch (Causes.Lacking lacking) {
             return Optional.empty();
         }
@@ -292,7 +309,15 @@ public final class RestorePoint {
         try {
             return Optional.of(other)
                     .filter(folder::covers)
-                    .map(at -> new RestorePoint(folder, at, Terms.EXACT, isWanted, List.of(), workers, memory.rest()));
+                    .map(at -> new RestorePoint(
+                            folder,
+                            at,
+                            Terms.EXACT,
+                            isWanted,
+                            List.of(),
+                            flushedEnds.values(),
+                            workers,
+                            memory.rest()));
         } catch (Causes.Lacking lacking) {
             return Optional.empty();
         }
@@ -305,6 +330,12 @@ public final class RestorePoint {
      * @param takesShortLogs whether a log ends at an entry that the archive lacks; see {@link Holdings#losses}
      */
     public static RestorePoint ofTopic(Folder folder, String topic, long atMillis, boolean takesShortLogs) {
+        return ofTopic(folder, topic, atMillis, takesShortLogs, List.of());
+    }
+
+    /** @param flushed ends that the folder has had, although no receipt may name them */
+    public static RestorePoint ofTopic(
+            Folder folder, String topic, long atMillis, boolean takesShortLogs, List<ArchivedEnd> flushed) {
         if (atMillis < folder.fromMillis()) {
             throw Folder.outside(atMillis, List.of(folder));
         }
@@ -313,7 +344,8 @@ public final class RestorePoint {
                 atMillis,
                 new Terms(takesShortLogs, false, false),
                 name -> name.topic().equals(topic),
-                List.of());
+                List.of(),
+                flushed);
     }
 
     /** Like {@link #ofTopic}, for a time after the last receipt and without a flush; see {@link #behind}. */
@@ -323,11 +355,12 @@ public final class RestorePoint {
                 atMillis,
                 new Terms(takesShortLogs, true, false),
                 name -> name.topic().equals(topic),
+                List.of(),
                 List.of());
     }
 
     /** Cuts a deleted topic after all that the archive has of it. */
-    public static RestorePoint ofDeleted(Folder folder, RegistryHistory.Deleted deleted, boolean takesShortLogs) {
+    public static RestorePoint ofDeleted(Folder folder, Deletions.Deleted deleted, boolean takesShortLogs) {
         if (deleted.millis() < folder.fromMillis()) {
             throw Folder.outside(deleted.millis(), List.of(folder));
         }
@@ -340,11 +373,17 @@ public final class RestorePoint {
                 IntStream.range(0, topic.partitions().size())
                         .mapToObj(number ->
                                 new GroupName(topic.partitions().get(number).groupId(), topic.name(), number))
-                        .toList());
+                        .toList(),
+                deleted.ends());
     }
 
     private static RestorePoint ofGroups(
-            Folder folder, long millis, Terms terms, Predicate<GroupName> isWanted, List<GroupName> ending) {
+            Folder folder,
+            long millis,
+            Terms terms,
+            Predicate<GroupName> isWanted,
+            List<GroupName> ending,
+            List<ArchivedEnd> flushed) {
         try {
             RestorePoint point = new RestorePoint(
                     folder,
@@ -352,6 +391,7 @@ public final class RestorePoint {
                     terms,
                     isWanted.or(name -> name.topic().equals(TransactionApi.TOPIC)),
                     ending,
+                    flushed,
                     Workers.ONE,
                     new PlanMemory(Workers.ONE.memoryBytes()));
             // A short registry could hide the topic, or show an earlier one of its name.

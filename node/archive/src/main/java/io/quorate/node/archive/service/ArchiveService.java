@@ -10,6 +10,7 @@ import io.quorate.node.archive.receipts.ArchiveWatch;
 import io.quorate.node.archive.receipts.ClusterArchive;
 import io.quorate.node.archive.receipts.RemotePacks;
 import io.quorate.node.archive.restore.topic.TopicRestores;
+import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.report.ReportingService;
 import io.quorate.node.cluster.routing.RequestGate;
@@ -77,7 +78,7 @@ public final class ArchiveService implements ReportingService, Backups, RestoreA
     }
 
     @Override
-    public void beforeDeletion(String topic, long groupId, LongConsumer delete) {
+    public void beforeDeletion(String topic, long groupId, Consumer<Change.DeleteTopic> delete) {
         restores.beforeDeletion(topic, groupId, delete);
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterChange;
@@ -224,8 +225,15 @@ public sealed interface Change {
         }
     }
 
-    /** @param groupId the expected group id of partition 0; 0 matches any */
-    record DeleteTopic(String topic, long groupId) implements Change {
+    /**
+     * @param groupId the expected group id of partition 0; 0 matches any
+     * @param ends of the partitions that were archived for the deletion. Only a restore reads them
+     */
+    record DeleteTopic(String topic, long groupId, List<ArchivedEnd> ends) implements Change {
+        public DeleteTopic(String topic, long groupId) {
+            this(topic, groupId, List.of());
+        }
+
         @Override
         public Kind kind() {
             return Kind.DELETE_TOPIC;

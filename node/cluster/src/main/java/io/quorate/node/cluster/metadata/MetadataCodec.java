@@ -128,8 +128,10 @@ public final class MetadataCodec {
             case ALTER_TOPIC -> command.setAlterTopic(alteration((Change.AlterTopic) change));
             case DELETE_TOPIC -> {
                 Change.DeleteTopic delete = (Change.DeleteTopic) change;
-                yield command.setDeleteTopic(
-                        DeleteTopicCommand.newBuilder().setTopic(delete.topic()).setGroupId(delete.groupId()));
+                yield command.setDeleteTopic(DeleteTopicCommand.newBuilder()
+                        .setTopic(delete.topic())
+                        .setGroupId(delete.groupId())
+                        .addAllEnds(delete.ends()));
             }
         };
     }
@@ -269,7 +271,8 @@ public final class MetadataCodec {
             case DELETE_TOPIC ->
                 new Change.DeleteTopic(
                         command.getDeleteTopic().getTopic(),
-                        command.getDeleteTopic().getGroupId());
+                        command.getDeleteTopic().getGroupId(),
+                        command.getDeleteTopic().getEndsList());
             case ALTER_TOPIC ->
                 new Change.AlterTopic(
                         command.getAlterTopic().getTopic(),

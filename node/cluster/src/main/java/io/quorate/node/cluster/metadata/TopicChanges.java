@@ -427,14 +427,13 @@ public final class TopicChanges {
                 : after.whyLocalExceedsTotal();
     }
 
-    /** @param groupId the expected group id of partition 0; 0 matches any */
-    public void deleteTopic(String topic, long groupId, Consumer<Outcome> answer) {
-        Optional<Refusal> refusal = TopicName.checkChangeable(topic).or(whyNotLeading);
+    public void deleteTopic(Change.DeleteTopic delete, Consumer<Outcome> answer) {
+        Optional<Refusal> refusal = TopicName.checkChangeable(delete.topic()).or(whyNotLeading);
         if (refusal.isPresent()) {
             answer.accept(new Outcome.Refused(refusal.get()));
         } else {
             // Proposed even if the topic is unknown here: a leader that was replaced without noticing lacks new topics.
-            proposer.accept(new Change.DeleteTopic(topic, groupId), answer);
+            proposer.accept(delete, answer);
         }
     }
 

@@ -29,6 +29,7 @@ import io.quorate.node.api.Topology;
 import io.quorate.node.api.TransactionRef;
 import io.quorate.node.api.TransactionRefusals;
 import io.quorate.node.cluster.events.FlightRecorder;
+import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicState;
@@ -53,7 +54,6 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -262,10 +262,12 @@ public final class RequestRouter implements NodeApi {
 
     @Override
     public void deleteTopic(String topic, long groupId, Consumer<Result<Boolean>> answer) {
-        LongConsumer delete = id -> metadata.topicChanges().deleteTopic(topic, id, outcomeTo(answer, outcome -> true));
+        Consumer<Change.DeleteTopic> delete =
+                change -> metadata.topicChanges().deleteTopic(change, outcomeTo(answer, outcome -> true));
         gate.change(answer, () -> services.find(Backups.class)
                 .ifPresentOrElse(
-                        backups -> backups.beforeDeletion(topic, groupId, delete), () -> delete.accept(groupId)));
+                        backups -> backups.beforeDeletion(topic, groupId, delete),
+                        () -> delete.accept(new Change.DeleteTopic(topic, groupId))));
     }
 
     @Override

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.archive.restore.topic;
 
+import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredRestore;
-import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.archive.api.TopicRestore;
+import io.quorate.node.archive.restore.Deletions;
+import io.quorate.node.archive.restore.Deletions.Deleted;
 import io.quorate.node.archive.restore.Folder;
-import io.quorate.node.archive.restore.RegistryHistory;
-import io.quorate.node.archive.restore.RegistryHistory.Deleted;
 import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.cluster.metadata.TopicState;
-import io.quorate.node.replication.bucket.BucketException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,7 +28,11 @@ final class Namesakes {
     private static final int LISTED = 10;
 
     /** @param millis the time that a request names to get all of this topic */
-    record Found(TopicState topic, long millis, boolean isDeleted, Supplier<RestorePoint> point) {}
+    record Found(TopicState topic, long millis, Optional<Deleted> deletion, Supplier<RestorePoint> point) {
+        boolean isDeleted() {
+            return deletion.isPresent();
+        }
+    }
 
     private final TopicRestore.Request request;
     private final List<Folder> lives = new ArrayList<>();
@@ -43,6 +46,9 @@ final class Namesakes {
     /** The times of those that were restored under the same name. They go on in their copies, and so are no further choice. */
     private final Set<Long> continued = new TreeSet<>();
 
+    /** See {@link Deletions#gaps}. */
+    private final List<String> gaps = new ArrayList<>();
+
     Namesakes(TopicRestore.Request request) {
         this.request = request;
     }
@@ -51,49 +57,46 @@ final class Namesakes {
      * Add the latest life first.
      *
      * @param untilMillis the folder has all that was acknowledged before this time
+     * @param flushed the ends that were archived for this request
      */
-    void add(Folder folder, long untilMillis) {
+    void add(Folder folder, long untilMillis, List<ArchivedEnd> flushed) {
         lives.add(folder);
-        // The registry's log is older than its folder, so it may tell of a deletion whose records a former folder has.
-        deletionsIn(folder).stream().filter(gone -> !deleted.contains(gone)).forEach(deleted::add);
-        deleted.sort(Comparator.comparingLong(Deleted::millis).reversed());
         boolean hasTime = request.atMillis() != 0;
+        Deletions deletions = Deletions.in(folder, request.source());
+        // A time tells the topic, and its cut finds out whether the registry reaches that far.
+        if (!hasTime && deletions.faultAtEnd().isPresent()) {
+            throw deletions.faultAtEnd().orElseThrow();
+        }
+        gaps.addAll(deletions.gaps());
+        // The registry's log is older than its folder, so it may tell of a deletion whose records a former folder has.
+        deletions.all().stream().filter(gone -> !deleted.contains(gone)).forEach(deleted::add);
+        deleted.sort(Comparator.comparingLong(Deleted::millis).reversed());
         deleted.stream()
                 .filter(gone -> gone.topic().name().equals(request.source()))
-                .filter(gone -> (!hasTime || gone.millis() == request.atMillis()) && has(folder, gone))
+                .filter(gone -> !hasTime || gone.millis() == request.atMillis())
+                .filter(gone -> has(folder, gone) || (hasHad(folder, gone) && deletions.isKept(gone.millis())))
                 .takeWhile(gone -> all().size() <= LISTED)
                 .forEach(gone -> add(
                         new Found(
                                 gone.topic(),
                                 gone.millis(),
-                                true,
+                                Optional.of(gone),
                                 () -> RestorePoint.ofDeleted(folder, gone, request.acceptsLoss())),
                         gone.origin()));
         long atMillis = hasTime ? request.atMillis() : untilMillis;
         if (reaches(folder, untilMillis, atMillis) && (!hasTime || found.isEmpty())) {
+            List<ArchivedEnd> ends = new ArrayList<>(flushed);
+            deleted.stream().filter(gone -> hasHad(folder, gone)).forEach(gone -> ends.addAll(gone.ends()));
             RestorePoint point = atMillis > untilMillis
                     ? RestorePoint.ofTopicPastReceipt(folder, request.source(), atMillis, request.acceptsLoss())
-                    : RestorePoint.ofTopic(folder, request.source(), atMillis, request.acceptsLoss());
+                    : RestorePoint.ofTopic(folder, request.source(), atMillis, request.acceptsLoss(), ends);
             point.registry()
                     .topic(request.source())
                     .filter(topic ->
                             point.registry().restores().unfinished(topic.name()).isEmpty())
                     .ifPresent(topic -> add(
-                            new Found(topic, atMillis, false, () -> point),
+                            new Found(topic, atMillis, Optional.empty(), () -> point),
                             point.registry().restores().of(topic.name())));
-        }
-    }
-
-    /** Damage in a folder that began after the time must not refuse what a former folder has. */
-    private List<Deleted> deletionsIn(Folder folder) {
-        try {
-            return RegistryHistory.deletedTopics(folder);
-        } catch (StorageException fault) {
-            boolean isLater = request.atMillis() != 0 && request.atMillis() < folder.fromMillis();
-            if (isLater && Copier.isOfOneObject(BucketException.kindOf(fault))) {
-                return List.of();
-            }
-            throw fault;
         }
     }
 
@@ -113,6 +116,26 @@ final class Namesakes {
                 && gone.topic().partitions().stream()
                         .anyMatch(partition ->
                                 !folder.logOf(partition.groupId()).items().isEmpty());
+    }
+
+    /** Whether the topic was archived for its deletion, whatever is left of that. */
+    private static boolean hasHad(Folder folder, Deleted gone) {
+        return gone.millis() >= folder.fromMillis()
+                && gone.folder() == folder.id()
+                && !gone.ends().isEmpty();
+    }
+
+    /** Whether the archive may have more than {@link #all}. */
+    boolean hasGaps() {
+        return !gaps.isEmpty();
+    }
+
+    private String aboutGaps() {
+        return hasGaps()
+                ? "; a deleted one may be hidden, because " + gaps.get(0)
+                        + (gaps.size() > 1 ? ", and for " + (gaps.size() - 1) + " more gaps" : "")
+                        + "; for that one, choose an earlier time, or bring back the objects, which `quorate archive verify` names"
+                : "";
     }
 
     List<Folder> lives() {
@@ -135,9 +158,10 @@ final class Namesakes {
                 .collect(Collectors.joining(", or "));
         return Refusal.of(
                         Refusal.Reason.CHANGE_REFUSED,
-                        "the archive has several topics \"" + request.source() + "\"; add " + choices
+                        "the archive " + (all().size() > 1 ? "has" : "may have") + " several topics \""
+                                + request.source() + "\"; add " + choices
                                 + (all().size() > LISTED ? ", or an earlier time for an older one" : "")
-                                + "; --dry-run shows the size of each")
+                                + "; --dry-run shows the size of each" + aboutGaps())
                 .with("topic", request.source());
     }
 
@@ -157,7 +181,8 @@ final class Namesakes {
                                 + (listed.isEmpty()
                                         ? ", and no deleted one"
                                         : "; it has these deleted topics: " + listed)
-                                + (kept.size() > LISTED ? ", and " + (kept.size() - LISTED) + " older ones" : ""))
+                                + (kept.size() > LISTED ? ", and " + (kept.size() - LISTED) + " older ones" : "")
+                                + aboutGaps())
                 .with("topic", request.source());
     }
 }

@@ -10,6 +10,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.archive.api.TopicRestore;
+import io.quorate.node.archive.restore.Deletions;
 import io.quorate.node.archive.restore.Folder;
 import io.quorate.node.archive.restore.GroupCut;
 import io.quorate.node.archive.restore.Holdings;
@@ -31,6 +32,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * A topic in the archive, and how it is restored.
@@ -54,10 +57,15 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
      * Looks in the folder of this life, and then in the former ones of this cluster. Blocks.
      *
      * @param flushedMillis the present folder has all that was acknowledged before this time; 0 if only its receipts tell
+     * @param flushed the ends that were archived for this request
      * @throws RecoveryRefusedException if the archive lacks the time
      */
     static Result<TopicPlan> find(
-            Bucket bucket, StoredArchive archive, TopicRestore.Request request, long flushedMillis) {
+            Bucket bucket,
+            StoredArchive archive,
+            TopicRestore.Request request,
+            long flushedMillis,
+            List<ArchivedEnd> flushed) {
         List<Long> formers = new ArrayList<>();
         archive.getFormersList().stream()
                 .filter(former -> former.getClusterId().equals(archive.getClusterId()))
@@ -71,7 +79,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         long untilMillis = Math.max(present.untilMillis(), flushedMillis);
         long atMillis = request.atMillis();
         Namesakes namesakes = new Namesakes(request);
-        namesakes.add(present, untilMillis);
+        namesakes.add(present, untilMillis, flushed);
         boolean isCovered = namesakes.reaches(present, untilMillis, atMillis);
         List<String> doubts = new ArrayList<>();
         for (long id : formers) {
@@ -85,7 +93,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                         .filter(life -> !hasOne
                                 || untilMillis - life.untilMillis()
                                         <= present.last().getKeepMs());
-                former.ifPresent(life -> namesakes.add(life, life.untilMillis()));
+                former.ifPresent(life -> namesakes.add(life, life.untilMillis(), List.of()));
                 isCovered = former.filter(life -> namesakes.reaches(life, life.untilMillis(), atMillis))
                         .isPresent();
             } catch (StorageException | RecoveryRefusedException fault) {
@@ -99,7 +107,8 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
             }
         }
         List<Namesakes.Found> all = namesakes.all();
-        if (all.size() > 1 && atMillis == 0) {
+        boolean isAmbiguous = all.size() > 1 || (all.size() == 1 && namesakes.hasGaps());
+        if (isAmbiguous && atMillis == 0) {
             return new Result.Refused<>(namesakes.ambiguous());
         }
         if (all.isEmpty() && atMillis != 0 && !isCovered) {
@@ -182,6 +191,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
             sentences.add("the archive has nothing of " + lacking.size() + " of the partitions, such as "
                     + lacking.get(0) + "; they begin empty");
         }
+        found.deletion().flatMap(gone -> aboutOpenEnds(gone, cuts)).ifPresent(sentences::add);
         holdings.replaced().stream()
                 .limit(MAX_LOSSES)
                 .forEach(fault -> sentences.add("other objects have the records of " + fault));
@@ -196,6 +206,20 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                         source.earlierPartitionCounts()),
                 restore.build(),
                 sentences);
+    }
+
+    /** Empty if the deletion has recorded where each partition ends. */
+    private static Optional<String> aboutOpenEnds(Deletions.Deleted gone, List<GroupCut> cuts) {
+        Set<Long> ended = new TreeSet<>();
+        gone.ends().forEach(end -> ended.add(end.getGroupId()));
+        List<GroupCut> open = cuts.stream()
+                .filter(cut -> !ended.contains(cut.name().groupId()))
+                .toList();
+        return open.stream()
+                .findFirst()
+                .map(cut ->
+                        "the deletion has not recorded the end of " + open.size() + " of the partitions; for example, "
+                                + cut.name().label() + " may lack records from offset " + cut.nextOffset() + " on");
     }
 
     private static void add(StoredRestore.Builder restore, GroupCut cut, Holdings holdings, List<Loss> losses) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.archive.restore.topic;
 
+import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ArchiveTrouble;
@@ -9,7 +10,9 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.archive.api.TopicRestore;
 import io.quorate.node.archive.receipts.ClusterArchive;
+import io.quorate.node.archive.receipts.Flushed;
 import io.quorate.node.archive.receipts.Receipt;
+import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicName;
@@ -27,9 +30,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -106,23 +110,29 @@ public final class TopicRestores {
     }
 
     /** See {@code Backups.beforeDeletion}. */
-    public void beforeDeletion(String name, long groupId, LongConsumer delete) {
+    public void beforeDeletion(String name, long groupId, Consumer<Change.DeleteTopic> delete) {
         List<Long> groups = groupsOf(name);
         if (groups.isEmpty()
                 || (groupId != 0 && groupId != groups.get(0))
                 || TopicName.isInternal(name)
                 || !context.metadata().replica().isReadyLeader()
                 || !registry.features().isOn(Feature.ARCHIVE)) {
-            delete.accept(groupId);
+            delete.accept(new Change.DeleteTopic(name, groupId));
             return;
         }
-        flush(groups, ANSWER_MILLIS, isArchived -> {
-            if (!isArchived) {
+        flush(groups, ANSWER_MILLIS, flushed -> {
+            if (!flushed.isWhole()) {
                 LOG.warn(
                         "topic {} could not be archived before its deletion; a restore may lack its last records",
                         name);
             }
-            delete.accept(groups.get(0));
+            Set<Long> own = new TreeSet<>(groups);
+            List<ArchivedEnd> ends = registry.features().isOn(Feature.CHECKED_ARCHIVE)
+                    ? flushed.ends().stream()
+                            .filter(end -> own.contains(end.getGroupId()))
+                            .toList()
+                    : List.of();
+            delete.accept(new Change.DeleteTopic(name, groups.get(0), ends));
         });
     }
 
@@ -137,11 +147,11 @@ public final class TopicRestores {
     }
 
     /** The coordinators of transactions have the outcomes of the topic's records. */
-    private void flush(List<Long> groups, long limitMillis, Consumer<Boolean> then) {
+    private void flush(List<Long> groups, long limitMillis, Consumer<Flushed> then) {
         if (archive.trouble()
                 .filter(trouble -> !Copier.isOfOneObject(trouble.kind()))
                 .isPresent()) {
-            then.accept(false);
+            then.accept(Flushed.NOTHING);
         } else {
             archive.flush(
                     Stream.concat(groups.stream(), groupsOf(TransactionApi.TOPIC).stream())
@@ -238,7 +248,8 @@ public final class TopicRestores {
             flush(
                     groups,
                     FLUSH_MILLIS,
-                    isArchived -> read(request, isArchived ? nowMillis : 0, result -> end(work, result)));
+                    flushed -> read(
+                            request, flushed.isWhole() ? nowMillis : 0, flushed.ends(), result -> end(work, result)));
         }
     }
 
@@ -255,7 +266,11 @@ public final class TopicRestores {
         waiting.forEach(answer -> answer.accept(result));
     }
 
-    private void read(TopicRestore.Request request, long flushedMillis, Consumer<Result<TopicRestore>> answer) {
+    private void read(
+            TopicRestore.Request request,
+            long flushedMillis,
+            List<ArchivedEnd> flushed,
+            Consumer<Result<TopicRestore>> answer) {
         StoredArchive state = registry.archive();
         ArchiveSetup setup = archive.local().setup();
         context.registryLoop()
@@ -263,7 +278,7 @@ public final class TopicRestores {
                         setup.uploads(),
                         () -> Archive.contained(Receipt.shelfOf(setup.bucket(), state.getFolder()), () -> {
                             try {
-                                return TopicPlan.find(setup.bucket(), state, request, flushedMillis);
+                                return TopicPlan.find(setup.bucket(), state, request, flushedMillis, flushed);
                             } catch (RecoveryRefusedException lacking) {
                                 return new Result.Refused<>(Refusal.of(
                                         Reason.CHANGE_REFUSED, lacking.getMessage() + "; " + lacking.cure()));
