@@ -31,7 +31,8 @@ public final class Deletions {
     public record Deleted(
             TopicState topic, long millis, Optional<StoredRestore> origin, long folder, List<ArchivedEnd> ends) {}
 
-    private record Gap(long untilMillis, String sentence) {}
+    /** A loss in the folder that may hide a topic of the name. */
+    public record Gap(long fromMillis, long untilMillis, String sentence) {}
 
     private final Folder folder;
     private final String name;
@@ -67,12 +68,9 @@ public final class Deletions {
         return deleted;
     }
 
-    /** For people: each loss in the folder that may hide a topic of the name. */
-    public List<String> gaps() {
-        return gaps.stream()
-                .filter(gap -> isKept(gap.untilMillis()))
-                .map(Gap::sentence)
-                .toList();
+    /** Leaves out those that expiry may have made. */
+    public List<Gap> gaps() {
+        return gaps.stream().filter(gap -> isKept(gap.untilMillis())).toList();
     }
 
     /** Present if the last entries cannot be read. Any topic may have been deleted there. */
@@ -113,6 +111,7 @@ public final class Deletions {
         boolean isGone = before.isPresent() && !before.equals(firstGroupId());
         if (untilMillis > folder.fromMillis() && (isGone || hasNamelessGroup(firstUnseen))) {
             gaps.add(new Gap(
+                    Math.max(stampMillis, folder.last().getBeganMs()),
                     untilMillis,
                     "the metadata lacks changes "
                             + (stampMillis == 0 ? "" : "from " + Instant.ofEpochMilli(stampMillis) + " ")
@@ -165,6 +164,7 @@ public final class Deletions {
                 && registry.archive().getUntilMs() > 0;
         if (topic.name().equals(name) && hadReceipt && stampMillis < folder.fromMillis()) {
             gaps.add(new Gap(
+                    stampMillis,
                     stampMillis,
                     "the receipts from before its deletion at " + Instant.ofEpochMilli(stampMillis) + " are missing"));
         }

@@ -173,6 +173,22 @@ class TopicRestoreFaultsTest {
     }
 
     @Test
+    @DisplayName("does not ask if the hidden topic goes on in its copy")
+    void hiddenSource() {
+        start(1);
+        create(ORDERS, 5);
+        cluster.delete(ORDERS).value();
+        TopicRestore.Request request = new TopicRestore.Request(ORDERS, ORDERS, 0, TopicSettings.Change.NONE, false);
+        cluster.poll("the restore", () -> ask(request).value().stage() == TopicRestore.Stage.DONE);
+        awaitManifest();
+        long index = registry().newestManifest().snapshotIndex();
+        awaitManifest();
+        keysOf(registry().only(at -> at.firstIndex() < index)).forEach(key -> spoil(key, Fault.LOST));
+
+        says("offsets: 5,", plan(ORDERS, 0));
+    }
+
+    @Test
     @DisplayName("asks if the receipts from before the deletion of a namesake are lost")
     void lostFirstReceipts() {
         start(1);

@@ -46,8 +46,10 @@ final class Namesakes {
     /** The times of those that were restored under the same name. They go on in their copies, and so are no further choice. */
     private final Set<Long> continued = new TreeSet<>();
 
-    /** See {@link Deletions#gaps}. */
-    private final List<String> gaps = new ArrayList<>();
+    private final List<Deletions.Gap> gaps = new ArrayList<>();
+
+    /** A restore under the same name has begun then without a question. So no earlier gap hides a further choice. */
+    private long settledMillis = -1;
 
     Namesakes(TopicRestore.Request request) {
         this.request = request;
@@ -108,6 +110,8 @@ final class Namesakes {
         found.putIfAbsent(topic.topic().partitions().get(0).groupId(), topic);
         origin.filter(restore -> restore.getSource().equals(request.source()) && restore.getAtMs() != topic.millis())
                 .ifPresent(restore -> continued.add(restore.getAtMs()));
+        origin.filter(restore -> restore.getSource().equals(request.source()) && restore.getAskedMs() == 0)
+                .ifPresent(restore -> settledMillis = Math.max(settledMillis, restore.getBeganMs()));
     }
 
     /** False also if the topic was deleted before any of it was archived. It would look like an empty one. */
@@ -127,13 +131,21 @@ final class Namesakes {
 
     /** Whether the archive may have more than {@link #all}. */
     boolean hasGaps() {
-        return !gaps.isEmpty();
+        return !openGaps().isEmpty();
+    }
+
+    private List<String> openGaps() {
+        return gaps.stream()
+                .filter(gap -> gap.fromMillis() > settledMillis)
+                .map(Deletions.Gap::sentence)
+                .toList();
     }
 
     private String aboutGaps() {
+        List<String> open = openGaps();
         return hasGaps()
-                ? "; a deleted one may be hidden, because " + gaps.get(0)
-                        + (gaps.size() > 1 ? ", and for " + (gaps.size() - 1) + " more gaps" : "")
+                ? "; a deleted one may be hidden, because " + open.get(0)
+                        + (open.size() > 1 ? ", and for " + (open.size() - 1) + " more gaps" : "")
                         + "; for that one, choose an earlier time, or bring back the objects, which `quorate archive verify` names"
                 : "";
     }
