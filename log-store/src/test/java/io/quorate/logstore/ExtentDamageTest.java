@@ -115,6 +115,39 @@ class ExtentDamageTest {
         return log.read().orElseThrow();
     }
 
+    @Test
+    @DisplayName("continues from the snapshots inside a destroyed end when that is given up")
+    void snapshotsInLostEnd() throws IOException {
+        try (RandomLog log = new RandomLog(new SimulatedDisk(1), JournaledLogs.ROOT, false, false, new Prng(1))) {
+            for (int i = 0; i < 12; i++) {
+                log.append(100);
+            }
+            log.store().force();
+            List<LogEntry> covered = List.of(log.entries.get(6), log.entries.get(11));
+            for (LogEntry last : covered) {
+                log.store().saveSnapshot(new Snapshot(last.id(), last.nextOffset(), Payload.EMPTY, Payload.EMPTY));
+            }
+            List<Frame> frames = log.frames();
+            log.close();
+            for (Frame frame : frames.subList(2, frames.size())) {
+                log.overwrite(frame.file(), frame.from(), frame.to(), GARBAGE);
+            }
+            log.open();
+            assertTrue(log.store().damage().orElseThrow().isOpenEnded());
+
+            List<LogEntry> entries = giveUp(log);
+
+            for (LogEntry last : covered) {
+                assertEquals(
+                        last.nextOffset(), entries.get((int) last.index() - 1).nextOffset());
+            }
+            Snapshot newest = log.store().latestSnapshot().orElseThrow();
+            assertEquals(covered.get(1).id(), newest.last());
+            assertTrue(
+                    entries.get(entries.size() - 1).nextOffset() > newest.nextOffset(), "reserved offsets are skipped");
+        }
+    }
+
     @ParameterizedTest(name = "{0}")
     @MethodSource("io.quorate.logstore.Place#all")
     @DisplayName("opens without damage wherever its files end")

@@ -186,6 +186,18 @@ public final class SnapshotFiles {
         return good.contains(index) ? ofGood(index, this::verify) : Optional.empty();
     }
 
+    /** The ends of the intact snapshots in this inclusive range, oldest first. It includes those that damage hides. */
+    public List<End> endsOnDisk(long fromIndex, long toIndex) throws IOException {
+        TreeMap<Long, End> ends = new TreeMap<>();
+        for (String name : disk.list(directory)) {
+            long index = name.endsWith(SUFFIX) ? Segment.baseIndexOf(name, SUFFIX) : -1;
+            if (index >= fromIndex && index <= toIndex) {
+                verify(index).ifPresent(end -> ends.put(index, end));
+            }
+        }
+        return List.copyOf(ends.values());
+    }
+
     private interface Look<T> {
         Optional<T> at(long index) throws IOException;
     }

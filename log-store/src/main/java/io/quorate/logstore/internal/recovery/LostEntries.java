@@ -11,6 +11,7 @@ import io.quorate.logstore.internal.format.Segment;
 import io.quorate.logstore.internal.format.SegmentHeader;
 import io.quorate.logstore.internal.format.SegmentList;
 import io.quorate.logstore.internal.format.SegmentScan;
+import io.quorate.logstore.internal.format.SnapshotFiles;
 import io.quorate.logstore.internal.journal.YoungEntries;
 import io.quorate.logstore.io.DiskFile;
 import io.quorate.raft.log.EntryId;
@@ -156,6 +157,7 @@ public final class LostEntries {
         if (last.index() < damage.firstIndex()) {
             withHeader().forEach(this::add);
         }
+        passSnapshots(log);
         long end = log.hardState().reservedEnd(nextOffset);
         long entries = (end - nextOffset) / RECORDS_PER_ENTRY + 1;
         long lastIndex =
@@ -163,6 +165,16 @@ public final class LostEntries {
         // With a later term, this log could outvote a replica that has committed entries of the terms in between.
         spreadUpTo(new EntryId(Math.max(1, last.term()), lastIndex), end);
         return lost;
+    }
+
+    /** A snapshot with the term of the substitutes is used after the repair, so their offsets must agree with it. */
+    private void passSnapshots(Repair log) throws IOException {
+        long durableIndex = log.hardState().marks().durableIndex();
+        for (SnapshotFiles.End snapshot : log.snapshots().endsOnDisk(last.index() + 1, durableIndex)) {
+            if (snapshot.last().term() == Math.max(1, last.term()) && snapshot.nextOffset() >= nextOffset) {
+                spreadUpTo(snapshot.last(), snapshot.nextOffset());
+            }
+        }
     }
 
     /** Adds the damaged entries up to {@code end}. Returns the position after the last header that it has used. */
