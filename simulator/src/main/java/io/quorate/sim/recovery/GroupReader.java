@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
@@ -39,6 +40,9 @@ final class GroupReader {
 
     private final List<Hole> holes = new ArrayList<>();
 
+    /** The offsets whose loss the group has read; {@link Hole#next} is the marker. */
+    private final List<Hole> losses = new ArrayList<>();
+
     GroupReader(UncheckedCluster cluster, PartitionClients clients, TransactionClients transactions) {
         this.transactions = transactions;
         this.cluster = cluster;
@@ -70,6 +74,9 @@ final class GroupReader {
         for (StoredBatch entry : entries) {
             if (entry.baseOffset() > position && (position == 0 || clients.isCompacted())) {
                 holes.add(new Hole(position, entry, clients.history().life(), occasionsOfLoss()));
+            }
+            if (KeyedRecords.isLoss(entry)) {
+                losses.add(new Hole(position, entry, clients.history().life(), occasionsOfLoss()));
             }
             processed.add(entry.payload());
             position = entry.nextOffset();
@@ -126,6 +133,15 @@ final class GroupReader {
                                 && !wasLatestValue(batch, hole, log)));
     }
 
+    /** The archive or an older copy may have a record that all replicas had lost. Then a later life has it again. */
+    private boolean wasReadAsLost(StoredBatch batch) {
+        return losses.stream()
+                .anyMatch(loss -> loss.life() < clients.history().life()
+                        && loss.from() <= batch.baseOffset()
+                        && batch.nextOffset() <= loss.next().nextOffset()
+                        && !Breaks.lieBetween(loss.next().generation(), batch.generation()));
+    }
+
     /** Whether no replica could drop the record when the group passed it. After a later break or loss, the log does not tell. */
     private boolean wasLatestValue(StoredBatch batch, Hole hole, List<StoredBatch> log) {
         return hole.life() == clients.history().life()
@@ -146,7 +162,8 @@ final class GroupReader {
                     entry.baseOffset() >= committed
                             || processed.contains(entry.payload())
                             || KeyedRecords.isLoss(entry)
-                            || wasGone(entry, log),
+                            || wasGone(entry, log)
+                            || wasReadAsLost(entry),
                     Invariant.EVERY_RECORD_IS_CONSUMED,
                     "the group of %s has the offset %d, but has not processed the record at %d",
                     clients.partition(),

@@ -153,6 +153,19 @@ class OperatorCheckersTest {
         group.check(3, log);
     }
 
+    @Test
+    @DisplayName("let a group pass a record that it has read as lost only if a later life has brought it back")
+    void lostAndRestored() {
+        List<StoredBatch> log = List.of(batch(0, "a"), batch(1, "b"), batch(2, "c"));
+        group.process(new ReadSpec.From.Earliest(), List.of(log.get(0), loss(1)));
+        assertBreaks(Invariant.EVERY_RECORD_IS_CONSUMED, () -> group.check(2, log));
+
+        clients.history().goBackTo(clients.history().promised());
+
+        group.check(2, log);
+        assertBreaks(Invariant.EVERY_RECORD_IS_CONSUMED, () -> group.check(3, log));
+    }
+
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
     @DisplayName("find nothing wrong with a move that waits for a full disk")
