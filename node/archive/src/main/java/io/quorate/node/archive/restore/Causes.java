@@ -5,10 +5,12 @@ import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.cluster.coordinator.CoordinatorRuntime;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -77,6 +79,9 @@ final class Causes {
             }
         }
         workers.forEach(List.copyOf(partitions.values()), reader -> reader.cut.scan(Optional.of(reader)));
+        participants().stream()
+                .filter(participant -> participant.cut.mayHideEffects())
+                .forEach(this::keepHiddenCommits);
         for (boolean hasMoved = true; hasMoved; ) {
             hasMoved = keepCauses();
         }
@@ -88,10 +93,27 @@ final class Causes {
                 .sorted(Comparator.comparingInt(cut -> cut.name().partition()));
     }
 
+    private List<Parts> participants() {
+        return Stream.<Parts>concat(groups.stream(), partitions.values().stream())
+                .toList();
+    }
+
+    /** A commit of which the participant's scan has seen nothing may have ended within its snapshot. */
+    private void keepHiddenCommits(Parts participant) {
+        Set<Decisions.Key> seen = new LinkedHashSet<>();
+        participant.all().forEach(part -> seen.add(Decisions.Key.of(part.transaction)));
+        for (Decisions coordinator : coordinators) {
+            coordinator.commitsAhead.forEach((commit, groupIds) -> {
+                if (groupIds.contains(participant.cut.name().groupId()) && !seen.contains(commit)) {
+                    coordinator.cut.keep(coordinator.of(commit).decidedIndex());
+                }
+            });
+        }
+    }
+
     private boolean keepCauses() {
         boolean hasMoved = false;
-        for (Parts participant : Stream.<Parts>concat(groups.stream(), partitions.values().stream())
-                .toList()) {
+        for (Parts participant : participants()) {
             for (Parts.Part part : participant.all()) {
                 hasMoved |= keepWhole(participant.cut, part);
             }

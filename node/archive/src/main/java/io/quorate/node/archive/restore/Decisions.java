@@ -33,6 +33,10 @@ final class Decisions implements LogCut.Reader {
     final LogCut cut;
     private TransactionReplay replay = new TransactionReplay();
     private final Map<Key, Decision> near = new LinkedHashMap<>();
+
+    /** The participants of each commit that is stamped after the time, and may yet have an end that is stamped before it. */
+    final Map<Key, List<Long>> commitsAhead = new LinkedHashMap<>();
+
     private boolean hasBegun;
     private long appliedIndex;
 
@@ -66,7 +70,7 @@ final class Decisions implements LogCut.Reader {
 
     @Override
     public long rows() {
-        return near.size();
+        return (long) near.size() + commitsAhead.size();
     }
 
     private void begin() {
@@ -86,12 +90,16 @@ final class Decisions implements LogCut.Reader {
         }
         StoredTransaction last = id.getLast();
         Decision known = near.getOrDefault(keyOf(last), new Decision(NEVER, NEVER, false));
+        boolean commits = last.getOutcome() == TransactionOutcome.TRANSACTION_OUTCOME_COMMITTED;
+        if (commits && appliedIndex > 0 && known.decidedIndex() == NEVER && cut.mayBeCause()) {
+            commitsAhead.put(keyOf(last), last.getParticipantsList());
+        }
         near.put(
                 keyOf(last),
                 new Decision(
                         Math.min(known.decidedIndex(), appliedIndex),
                         last.getParticipantsCount() == 0 ? Math.min(known.doneIndex(), appliedIndex) : NEVER,
-                        last.getOutcome() == TransactionOutcome.TRANSACTION_OUTCOME_COMMITTED));
+                        commits));
     }
 
     private static Key keyOf(StoredTransaction transaction) {

@@ -88,6 +88,7 @@ final class LogCut {
 
     private boolean isAhead;
     private boolean hasMore;
+    private boolean mayHideEffects;
 
     /** Why the log ends before the time; empty if it does not. */
     private Optional<String> shortage = Optional.empty();
@@ -143,6 +144,11 @@ final class LogCut {
         return shortage.isPresent() || terms.isPastReceipt();
     }
 
+    /** Whether the scan begins at a snapshot so near the time that its entries may have causes with later stamps. */
+    boolean mayHideEffects() {
+        return mayHideEffects;
+    }
+
     /** Whether the archive has entries that the receipt does not name. */
     boolean hasMore() {
         return hasMore;
@@ -179,6 +185,7 @@ final class LogCut {
         long firstIndex = start.first().snapshotIndex();
         index = start.near().base().lastEntry().index();
         nextOffsets.put(firstIndex, start.first().snapshotOffset());
+        mayHideEffects = start.snapshot().isPresent() && start.first().madeMillis() > atMillis - Receipt.SKEW_MILLIS;
         reader.ifPresent(found -> start.snapshot().map(GroupLog::toGroup).ifPresent(found::restore));
         visited = start.snapshot().map(Snapshot::last).orElse(EntryId.NONE);
         Optional<StorageException> ofTail = Intact.faultOf(

@@ -181,6 +181,10 @@ abstract class Parts implements LogCut.Reader {
             GroupStateMachine machine = new GroupStateMachine((entry, results) -> {});
             machine.restore(snapshot);
             term = snapshot.last().term();
+            if (cut.mayHideEffects()) {
+                machine.groups().forEach(group -> group.offsets()
+                        .forEach((partition, stored) -> note(new Input(0, partition, stored.offset()), false)));
+            }
             machine.groups().forEach(group -> group.staged()
                     .forEach((partition, all) -> all.forEach(staged -> {
                         add(staged.transaction(), 0);

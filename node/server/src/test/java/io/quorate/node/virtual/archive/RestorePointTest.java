@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.internal.v1.TransactionOutcome;
 import io.quorate.internal.v1.TransactionalId;
+import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.OpenTransaction;
@@ -21,8 +22,12 @@ import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.state.Group;
 import io.quorate.node.groups.state.GroupStateMachine;
+import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.Location;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.partition.PartitionReplay;
 import io.quorate.node.transactions.api.TransactionApi;
@@ -36,7 +41,10 @@ import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.VirtualRecovery;
+import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -172,6 +180,59 @@ class RestorePointTest {
             counts.add(copied);
         }
         assertTrue(counts.containsAll(List.of(0L, (long) TRANSACTIONS)) && counts.size() > 4, counts::toString);
+    }
+
+    @ParameterizedTest(name = "of {0}")
+    @ValueSource(strings = {"left", "@groups"})
+    @DisplayName(
+            "has a whole transaction and its input, although a slow clock has put its end into the oldest snapshot")
+    void endWithinSnapshot(String topic) {
+        VirtualGroup group = new VirtualGroup(cluster, "copiers");
+        group.awaitPreferredCoordinator();
+        TransactionalWriter copier = new TransactionalWriter(cluster, "copier");
+        cluster.awaitLastingLeaders();
+        archived.awaitReceipt();
+        cluster.run(200);
+        long millis = cluster.currentTimeMillis() - 100;
+        assertNull(cluster.append(input, KeyedTopic.batch(1, 0, 0, "k=1")).refusal);
+        copier.write(left, "k=1");
+        copier.write(right, "k=1");
+        group.stage(copier, input, 1).value();
+        copier.commit();
+        archived.awaitReceipt();
+        assertEquals(0, committedEnd(at(folder(), millis), right));
+
+        cutsOf(latest(), topic).filter(cut -> cut.lastIndex() > 0).forEach(cut -> replaceBySnapshot(cut, millis));
+
+        RestorePoint point = at(folder(), millis);
+        assertEquals(List.of(1L, 1L), List.of(committedEnd(point, right), committedEnd(point, input)));
+    }
+
+    /** Leaves the log as after the expiry of all objects before a manifest. */
+    private static void replaceBySnapshot(GroupCut cut, long madeMillis) {
+        List<LogEntry> entries = new ArrayList<>();
+        cut.forEachEntry(entries::add);
+        PartitionReplay partition = new PartitionReplay(cut.name());
+        GroupStateMachine groups = new GroupStateMachine((entry, results) -> {});
+        boolean isOfGroups = cut.name().topic().equals(GroupApi.TOPIC);
+        entries.forEach(isOfGroups ? groups::apply : partition::apply);
+        Payload state = isOfGroups ? groups.freeze().encode() : partition.state();
+        EntryId last = entries.get(entries.size() - 1).id();
+        BucketShelf shelf = cut.log().shelf();
+        shelf.delete(cut.log().items().stream()
+                .filter(item -> item.at().lastIndex() <= last.index())
+                .map(ArchivedLog.Item::name)
+                .toList());
+        Location at = new Location(shelf.folder(), new StepName(last.term(), 1, 1), 1, last.index());
+        ArchiveManifest.putSnapshot(shelf, at, new Snapshot(last, cut.nextOffset(), state, Payload.EMPTY));
+        new ArchiveManifest(
+                        Manifest.NONE.successor(at.step(), last),
+                        Optional.of(at),
+                        cut.nextOffset(),
+                        madeMillis,
+                        0,
+                        List.of())
+                .put(shelf);
     }
 
     @Test
