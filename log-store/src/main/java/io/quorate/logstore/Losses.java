@@ -44,7 +44,7 @@ public final class Losses {
         if (lost.isEmpty()) {
             return giveUpKnown(substitute, copies);
         }
-        Substitutes all = Substitutes.of(lost, copies, repairs.young());
+        Substitutes all = repairs.substitutes(lost, copies);
         TreeMap<Long, Supplier<LogEntry>> byIndex = new TreeMap<>();
         repairs.young().from(found.firstIndex()).forEach(kept -> byIndex.put(kept.index(), () -> kept));
         all.copies().forEach((index, copy) -> byIndex.put(index, () -> copy));
@@ -84,7 +84,7 @@ public final class Losses {
                 return List.of();
             }
         }
-        Substitutes all = Substitutes.of(repairs.lostEntries(), copies, repairs.young());
+        Substitutes all = repairs.substitutes(repairs.lostEntries(), copies);
         repairs.replaceLost(
                 Stream.concat(
                                 all.copies().values().stream(),

@@ -3,10 +3,12 @@ package io.quorate.logstore;
 
 import io.quorate.logstore.StoreFiles.Open;
 import io.quorate.logstore.internal.format.SegmentHeader;
+import io.quorate.logstore.internal.format.SnapshotFiles;
 import io.quorate.logstore.internal.journal.YoungEntries;
 import io.quorate.logstore.internal.log.KnownDamage;
 import io.quorate.logstore.internal.recovery.LostEntries;
 import io.quorate.logstore.internal.recovery.Repair;
+import io.quorate.logstore.internal.recovery.Substitutes;
 import io.quorate.logstore.io.NoHandleException;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
@@ -14,6 +16,7 @@ import io.quorate.raft.log.LogEntry;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -68,6 +71,19 @@ final class StoreRepairs {
     /** See {@link LostEntries#possible}. */
     List<LostEntry> possiblyLostEntries() {
         return list(LostEntries::possible);
+    }
+
+    /** The list of lost entries agrees with the snapshots already. Only copies can move its offsets. */
+    Substitutes substitutes(List<LostEntry> lost, Map<Long, LogEntry> copies) {
+        List<SnapshotFiles.End> ends = new ArrayList<>();
+        if (!lost.isEmpty() && !copies.isEmpty()) {
+            long from = lost.get(0).id().index();
+            long to = lost.get(lost.size() - 1).id().index();
+            files.run(
+                    "list the snapshots",
+                    now -> ends.addAll(files.repairOf(now).snapshots().endsOnDisk(from, to)));
+        }
+        return Substitutes.of(lost, copies, young(), ends);
     }
 
     /** Searches the segments, and passes over damage. */

@@ -26,11 +26,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -145,6 +148,63 @@ class ExtentDamageTest {
             assertEquals(covered.get(1).id(), newest.last());
             assertTrue(
                     entries.get(entries.size() - 1).nextOffset() > newest.nextOffset(), "reserved offsets are skipped");
+        }
+    }
+
+    /** What follows the destroyed entries 3 to 12. */
+    enum Behind {
+        ENTRY,
+        SEGMENT,
+        YOUNG_ENTRIES,
+        NOTHING
+    }
+
+    static Stream<Arguments> snapshotsAndCopies() {
+        List<List<Integer>> copies = List.of(List.of(), List.of(3), List.of(11), List.of(4, 10));
+        return Stream.of(Behind.values()).flatMap(behind -> Stream.of(2, 3, 7, 12)
+                .flatMap(index -> copies.stream().map(copied -> Arguments.of(behind, index, copied))));
+    }
+
+    @ParameterizedTest(name = "damage before {0}, snapshot at {1}, copies of {2}")
+    @MethodSource("snapshotsAndCopies")
+    @DisplayName("continues at the offset of its snapshot after a loss")
+    void snapshotAgrees(Behind behind, int index, List<Integer> copied) throws IOException {
+        boolean hasYoung = behind == Behind.YOUNG_ENTRIES;
+        try (RandomLog log = new RandomLog(new SimulatedDisk(1), JournaledLogs.ROOT, false, hasYoung, new Prng(1))) {
+            for (int i = 0; i < 12; i++) {
+                log.append(100);
+            }
+            if (behind == Behind.SEGMENT) {
+                log.store().sealActiveSegment();
+            }
+            if (behind == Behind.SEGMENT || behind == Behind.ENTRY) {
+                log.append(100);
+            }
+            log.store().force();
+            LogEntry last = log.entries.get(index - 1);
+            log.store().saveSnapshot(new Snapshot(last.id(), last.nextOffset(), Payload.EMPTY, Payload.EMPTY));
+            if (hasYoung) {
+                log.writeYoung(2);
+                assertEquals(2, log.youngCount());
+            }
+            List<Frame> frames = log.frames();
+            log.close();
+            for (Frame frame : frames.subList(2, 12)) {
+                log.overwrite(frame.file(), frame.from(), frame.to(), GARBAGE);
+            }
+            log.open();
+            assertEquals(Optional.empty(), log.read());
+            Map<Long, LogEntry> copies = new TreeMap<>();
+            copied.forEach(at -> copies.put((long) at, log.entries.get(at - 1)));
+
+            log.store().losses().giveUp(ExtentDamageTest::marker, copies);
+
+            List<LogEntry> entries = log.read().orElseThrow();
+            log.assertIntactAfterRestart(entries);
+            Snapshot used = log.store().latestSnapshot().orElseThrow();
+            assertEquals(last.id(), used.last());
+            assertEquals(used.nextOffset(), entries.get(index).baseOffset());
+            assertTrue(entries.containsAll(copies.values()), "the copies are put back");
         }
     }
 

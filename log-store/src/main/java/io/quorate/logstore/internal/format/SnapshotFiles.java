@@ -62,7 +62,12 @@ public final class SnapshotFiles {
     private final List<Path> unused = new ArrayList<>();
 
     /** The place where the log continues after a snapshot. */
-    public record End(EntryId last, long nextOffset) {}
+    public record End(EntryId last, long nextOffset) {
+        /** Whether the snapshot can end among entries of this term that lie between these offsets. */
+        public boolean fits(long term, long minOffset, long maxOffset) {
+            return last.term() == term && nextOffset >= minOffset && nextOffset <= maxOffset;
+        }
+    }
 
     private SnapshotFiles(Disk disk, Path directory, StoreIdentity identity) {
         this.disk = disk;

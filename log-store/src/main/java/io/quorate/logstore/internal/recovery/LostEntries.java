@@ -30,6 +30,7 @@ public final class LostEntries {
     private static final long MAX_GUESSED = 2_000_000;
 
     private final FrameReader reader;
+    private final SnapshotFiles snapshots;
     private final Damage damage;
     private final long start;
     private final long size;
@@ -80,7 +81,8 @@ public final class LostEntries {
             long position = Repair.isIn(segment, damage)
                     ? damage.position()
                     : segment.extent().end();
-            return listing.list(new LostEntries(reader, segment.header(), damage, position, size), segment);
+            return listing.list(
+                    new LostEntries(reader, log.snapshots(), segment.header(), damage, position, size), segment);
         }
     }
 
@@ -91,9 +93,11 @@ public final class LostEntries {
      * @param start the position after the intact frames
      * @throws CorruptLogException if there is earlier damage
      */
-    private LostEntries(FrameReader reader, SegmentHeader header, Damage damage, long start, long size)
+    private LostEntries(
+            FrameReader reader, SnapshotFiles snapshots, SegmentHeader header, Damage damage, long start, long size)
             throws IOException {
         this.reader = reader;
+        this.snapshots = snapshots;
         this.damage = damage;
         this.start = start;
         this.size = size;
@@ -157,21 +161,20 @@ public final class LostEntries {
         if (last.index() < damage.firstIndex()) {
             withHeader().forEach(this::add);
         }
-        passSnapshots(log);
+        long durableIndex = log.hardState().marks().durableIndex();
+        passSnapshots(snapshots.endsOnDisk(last.index() + 1, durableIndex), Math.max(1, last.term()), Long.MAX_VALUE);
         long end = log.hardState().reservedEnd(nextOffset);
         long entries = (end - nextOffset) / RECORDS_PER_ENTRY + 1;
-        long lastIndex =
-                Math.max(last.index() + entries, log.hardState().marks().durableIndex());
+        long lastIndex = Math.max(last.index() + entries, durableIndex);
         // With a later term, this log could outvote a replica that has committed entries of the terms in between.
         spreadUpTo(new EntryId(Math.max(1, last.term()), lastIndex), end);
         return lost;
     }
 
     /** A snapshot with the term of the substitutes is used after the repair, so their offsets must agree with it. */
-    private void passSnapshots(Repair log) throws IOException {
-        long durableIndex = log.hardState().marks().durableIndex();
-        for (SnapshotFiles.End snapshot : log.snapshots().endsOnDisk(last.index() + 1, durableIndex)) {
-            if (snapshot.last().term() == Math.max(1, last.term()) && snapshot.nextOffset() >= nextOffset) {
+    private void passSnapshots(List<SnapshotFiles.End> ends, long term, long maxOffset) {
+        for (SnapshotFiles.End snapshot : ends) {
+            if (snapshot.fits(term, nextOffset, maxOffset)) {
                 spreadUpTo(snapshot.last(), snapshot.nextOffset());
             }
         }
@@ -227,7 +230,7 @@ public final class LostEntries {
     }
 
     /** Adds the entries up to {@code end}, which have lost their headers too. Their offsets end at {@code offset}. */
-    private void guessUpTo(EntryId end, long offset) {
+    private void guessUpTo(EntryId end, long offset) throws IOException {
         if (offset < nextOffset) {
             throw new IllegalArgumentException("the entries after the damage do not continue those before it");
         }
@@ -235,6 +238,10 @@ public final class LostEntries {
         if (guessed > MAX_GUESSED) {
             throw new IllegalArgumentException(guessed + " records or entries are lost in one place, and at most "
                     + MAX_GUESSED + " can be replaced: restore a backup, or copy the intact records to a new topic");
+        }
+        if (last.index() + 1 < end.index()) {
+            long term = last.term() == 0 ? end.term() : last.term();
+            passSnapshots(snapshots.endsOnDisk(last.index() + 1, end.index() - 1), term, offset);
         }
         spreadUpTo(end, offset);
     }

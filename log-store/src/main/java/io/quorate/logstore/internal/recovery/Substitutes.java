@@ -2,6 +2,7 @@
 package io.quorate.logstore.internal.recovery;
 
 import io.quorate.logstore.LostEntry;
+import io.quorate.logstore.internal.format.SnapshotFiles;
 import io.quorate.logstore.internal.journal.YoungEntries;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
@@ -16,11 +17,20 @@ import java.util.TreeMap;
  * The entries that take the place of damaged ones.
  *
  * @param copies the entries that other replicas still had, by index
- * @param lost the other entries. Their terms and offsets may be guesses, so they are fitted between the copies
+ * @param lost the other entries. Their terms and offsets may be guesses, so they are fitted between the copies and
+ *     the ends of snapshots
  */
 public record Substitutes(NavigableMap<Long, LogEntry> copies, List<LostEntry> lost) {
-    /** Leaves out an offered entry if this log cannot have had its term at its index. */
-    public static Substitutes of(List<LostEntry> damaged, Map<Long, LogEntry> offered, YoungEntries young) {
+    /**
+     * Leaves out an offered entry if this log cannot have had its term at its index.
+     *
+     * @param snapshots those that end among the damaged entries, oldest first
+     */
+    public static Substitutes of(
+            List<LostEntry> damaged,
+            Map<Long, LogEntry> offered,
+            YoungEntries young,
+            List<SnapshotFiles.End> snapshots) {
         Substitutes all = new Substitutes(new TreeMap<>(), new ArrayList<>());
         for (LostEntry entry : damaged) {
             LogEntry copy = offered.get(entry.id().index());
@@ -35,13 +45,13 @@ public record Substitutes(NavigableMap<Long, LogEntry> copies, List<LostEntry> l
                 continue;
             }
             if (!run.isEmpty() && run.get(run.size() - 1).id().index() + 1 != index) {
-                all.fit(run);
+                all.fit(run, snapshots);
                 run.clear();
             }
             run.add(entry);
         }
         if (!run.isEmpty()) {
-            all.fit(run);
+            all.fit(run, snapshots);
         }
         return all;
     }
@@ -52,8 +62,8 @@ public record Substitutes(NavigableMap<Long, LogEntry> copies, List<LostEntry> l
                 && copy.term() > young.settled().term();
     }
 
-    /** Adds consecutive lost entries. If a neighbour moves their offsets, they share these evenly. */
-    private void fit(List<LostEntry> run) {
+    /** Adds consecutive lost entries. Their neighbours and the snapshots among them fix their offsets. */
+    private void fit(List<LostEntry> run, List<SnapshotFiles.End> snapshots) {
         LostEntry first = run.get(0);
         LostEntry last = run.get(run.size() - 1);
         LogEntry before = copies.get(first.id().index() - 1);
@@ -64,11 +74,30 @@ public record Substitutes(NavigableMap<Long, LogEntry> copies, List<LostEntry> l
         if (end < offset) {
             throw new IllegalArgumentException("the offsets around entry " + first.id() + " do not fit together");
         }
-        boolean isMoved = offset != first.baseOffset() || end != guessedEnd;
+        long minTerm = before == null ? 0 : before.term();
+        int from = 0;
+        for (SnapshotFiles.End snapshot : snapshots) {
+            int at = Math.toIntExact(snapshot.last().index() - first.id().index());
+            if (at >= from
+                    && at < run.size() - 1
+                    && snapshot.fits(Math.max(run.get(at).id().term(), minTerm), offset, end)) {
+                place(run.subList(from, at + 1), minTerm, offset, snapshot.nextOffset());
+                from = at + 1;
+                offset = snapshot.nextOffset();
+            }
+        }
+        place(run.subList(from, run.size()), minTerm, offset, end);
+    }
+
+    /** Adds the entries between two offsets. If that moves them, they share the offsets evenly. */
+    private void place(List<LostEntry> run, long minTerm, long start, long end) {
+        LostEntry last = run.get(run.size() - 1);
+        boolean isMoved = start != run.get(0).baseOffset() || end != last.baseOffset() + last.recordCount();
+        long offset = start;
         long left = run.size();
         for (LostEntry entry : run) {
             int records = isMoved ? Math.toIntExact((end - offset + left - 1) / left) : entry.recordCount();
-            long term = Math.max(entry.id().term(), before == null ? 0 : before.term());
+            long term = Math.max(entry.id().term(), minTerm);
             EntryType type = records > 0 && entry.type() == EntryType.NO_OP ? EntryType.RECORDS : entry.type();
             lost.add(new LostEntry(
                     new EntryId(term, entry.id().index()), type, offset, records, entry.timestampMillis()));
