@@ -80,7 +80,7 @@ final class Causes {
         }
         workers.forEach(List.copyOf(partitions.values()), reader -> reader.cut.scan(Optional.of(reader)));
         participants().stream()
-                .filter(participant -> participant.cut.mayHideEffects())
+                .filter(participant -> participant.cut.mayHideEffects() && !participant.cut.mayEndEarly())
                 .forEach(this::keepHiddenCommits);
         for (boolean hasMoved = true; hasMoved; ) {
             hasMoved = keepCauses();
@@ -103,8 +103,15 @@ final class Causes {
         Set<Decisions.Key> seen = new LinkedHashSet<>();
         participant.all().forEach(part -> seen.add(Decisions.Key.of(part.transaction)));
         for (Decisions coordinator : coordinators) {
-            coordinator.commitsAhead.forEach((commit, groupIds) -> {
-                if (groupIds.contains(participant.cut.name().groupId()) && !seen.contains(commit)) {
+            coordinator.commitsAhead.forEach((commit, id) -> {
+                if (id.getLast()
+                                .getParticipantsList()
+                                .contains(participant.cut.name().groupId())
+                        && !seen.contains(commit)) {
+                    // Without a receipt, its batches may as well not be archived yet.
+                    if (!coordinator.cut.isVouched()) {
+                        throw new Lacking(id.getName());
+                    }
                     coordinator.cut.keep(coordinator.of(commit).decidedIndex());
                 }
             });

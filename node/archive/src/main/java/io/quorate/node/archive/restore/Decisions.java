@@ -34,8 +34,8 @@ final class Decisions implements LogCut.Reader {
     private TransactionReplay replay = new TransactionReplay();
     private final Map<Key, Decision> near = new LinkedHashMap<>();
 
-    /** The participants of each commit that is stamped after the time, and may yet have an end that is stamped before it. */
-    final Map<Key, List<Long>> commitsAhead = new LinkedHashMap<>();
+    /** The commits that are stamped after the time, and may yet have an end that is stamped before it. */
+    final Map<Key, TransactionalId> commitsAhead = new LinkedHashMap<>();
 
     private boolean hasBegun;
     private long appliedIndex;
@@ -92,7 +92,7 @@ final class Decisions implements LogCut.Reader {
         Decision known = near.getOrDefault(keyOf(last), new Decision(NEVER, NEVER, false));
         boolean commits = last.getOutcome() == TransactionOutcome.TRANSACTION_OUTCOME_COMMITTED;
         if (commits && appliedIndex > 0 && known.decidedIndex() == NEVER && cut.mayBeCause()) {
-            commitsAhead.put(keyOf(last), last.getParticipantsList());
+            commitsAhead.put(keyOf(last), id);
         }
         near.put(
                 keyOf(last),

@@ -192,6 +192,7 @@ class RestorePointTest {
         TransactionalWriter copier = new TransactionalWriter(cluster, "copier");
         cluster.awaitLastingLeaders();
         archived.awaitReceipt();
+        Folder withoutLaterReceipts = folder();
         cluster.run(200);
         long millis = cluster.currentTimeMillis() - 100;
         assertNull(cluster.append(input, KeyedTopic.batch(1, 0, 0, "k=1")).refusal);
@@ -206,6 +207,11 @@ class RestorePointTest {
 
         RestorePoint point = at(folder(), millis);
         assertEquals(List.of(1L, 1L), List.of(committedEnd(point, right), committedEnd(point, input)));
+        if (topic.equals("left")) {
+            assertThrows(
+                    RecoveryRefusedException.class,
+                    () -> RestorePoint.ofTopic(withoutLaterReceipts, topic, millis, false));
+        }
     }
 
     /** Leaves the log as after the expiry of all objects before a manifest. */
