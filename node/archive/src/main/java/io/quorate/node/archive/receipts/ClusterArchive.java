@@ -84,6 +84,11 @@ public final class ClusterArchive {
                 long nowMillis = node.time().millis();
                 return () -> UnledGroups.find(setup.bucket(), state, fromMillis, nowMillis);
             }
+
+            @Override
+            public Supplier<Optional<Receipted>> receiptBefore(long folder, long groupId, long millis) {
+                return () -> UnledGroups.receiptBefore(Receipt.shelfOf(setup.bucket(), folder), groupId, millis);
+            }
         });
         VOUCH.register(node.questions(), (request, answer) -> answer.accept(new Result.Ok<>(vouch(request))));
         INDEX.register(

@@ -5,6 +5,7 @@ import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.replication.archive.ArchivedReplica.Receipted;
 import io.quorate.node.replication.archive.ObjectReading;
 import io.quorate.node.replication.archive.UnledGroup;
 import io.quorate.node.replication.bucket.Bucket;
@@ -61,6 +62,22 @@ final class UnledGroups {
                             .find(true)));
         }
         return groups;
+    }
+
+    /** The group's end in the last intact receipt before this time; empty if that receipt does not name the group. */
+    static Optional<Receipted> receiptBefore(BucketShelf shelf, long groupId, long millis) {
+        List<Receipt> all = timedReceipts(shelf);
+        List<Receipt> earlier =
+                all.stream().takeWhile(each -> each.untilMillis() < millis).toList();
+        return readFrom(shelf, earlier, earlier.size() - 1, -1)
+                .map(Read::content)
+                .flatMap(receipt -> receipt.getEndsList().stream()
+                        .filter(end -> end.getGroupId() == groupId)
+                        .findFirst()
+                        .map(end -> new Receipted(
+                                end,
+                                receipt.getUntilMs(),
+                                all.get(all.size() - 1).untilMillis())));
     }
 
     private static List<Receipt> timedReceipts(BucketShelf shelf) {

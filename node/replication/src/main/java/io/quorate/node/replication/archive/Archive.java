@@ -7,6 +7,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveFault;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.LostRecords;
+import io.quorate.node.replication.archive.ArchivedReplica.Receipted;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.StepName;
@@ -14,6 +15,7 @@ import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.disk.Turns;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.Prng;
 import java.nio.file.Path;
@@ -130,8 +132,13 @@ public final class Archive {
 
     /** No node has deleted an object that a restore from this time on needs, even if {@code archive.keep} was shorter once. */
     long keptFromMillis() {
+        return keptFromMillis(0);
+    }
+
+    /** @param seenMillis the time of a receipt in the bucket */
+    long keptFromMillis(long seenMillis) {
         return Math.min(
-                archivedUntil(),
+                Math.max(seenMillis, archivedUntil()),
                 Math.max(
                         registry.get().getKeptFromMs(), Math.max(time.millis(), time.earliestMillis()) - keepMillis()));
     }
@@ -139,6 +146,13 @@ public final class Archive {
     /** The time of the last receipt; 0 if there is none. */
     long archivedUntil() {
         return registry.get().getUntilMs();
+    }
+
+    /** See {@link ArchivedReplica#receiptBefore}. */
+    Supplier<Optional<Receipted>> receiptBefore(long inFolder, long groupId, long millis) {
+        return replicas.apply(GroupName.METADATA.groupId())
+                .map(source -> source.receiptBefore(inFolder, groupId, millis))
+                .orElse(Optional::empty);
     }
 
     private void noteReceipt() {

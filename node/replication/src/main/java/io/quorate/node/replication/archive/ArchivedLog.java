@@ -207,6 +207,14 @@ public final class ArchivedLog {
         return ArchiveManifest.NONE;
     }
 
+    /** Whether the list has a start and all entries for a log that ends at this index. */
+    boolean leadsUpTo(long index) {
+        return reachFrom(0) >= index
+                || manifests().stream()
+                        .map(Item::at)
+                        .anyMatch(at -> at.lastIndex() <= index && reachFrom(at.firstIndex()) >= index);
+    }
+
     /** Like {@link #manifestFor}, with the longest tail. */
     public Optional<ArchiveManifest> oldestManifestFor(long index) {
         Set<String> names = new TreeSet<>(items.stream().map(Item::name).toList());

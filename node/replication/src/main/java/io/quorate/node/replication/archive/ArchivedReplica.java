@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.archive;
 
+import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.partition.PartitionLog;
@@ -11,6 +12,13 @@ import java.util.function.Supplier;
 
 /** A replica as the archive sees it. The registry, coordinators and partitions are all archived alike. Event loop only. */
 public interface ArchivedReplica {
+
+    /**
+     * The end of one group in a receipt.
+     *
+     * @param newestMillis the time of the newest receipt in the bucket, which this node may not know yet
+     */
+    record Receipted(ArchivedEnd end, long untilMillis, long newestMillis) {}
 
     Replica replica();
 
@@ -31,6 +39,11 @@ public interface ArchivedReplica {
     /** Only the registry knows any that a restore from this time on needs. The supplier blocks, and may run on any thread. */
     default Supplier<List<UnledGroup>> unledGroups(long fromMillis) {
         return List::of;
+    }
+
+    /** Only the registry reads the last receipt before a time. The supplier blocks, and may run on any thread. */
+    default Supplier<Optional<Receipted>> receiptBefore(long folder, long groupId, long millis) {
+        return Optional::empty;
     }
 
     /** Only the registry knows the names of partitions. */

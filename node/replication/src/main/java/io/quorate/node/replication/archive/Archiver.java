@@ -322,6 +322,11 @@ final class Archiver {
         return replica.store().firstIndex() > archivedIndex + 1;
     }
 
+    /** The end of the last gap; 0 if there was none, and the highest value while it lasts. */
+    long gapEndMillis() {
+        return hasGap() ? Long.MAX_VALUE : manifest.wholeSinceMillis();
+    }
+
     private boolean mayRebase() {
         return replica.base().isWhole() && !replica.baseState().isLostOrAhead();
     }
@@ -375,6 +380,7 @@ final class Archiver {
                     if (!all.items().isEmpty() || replica.base().floor() > 0) {
                         check.soon();
                     }
+                    check.checkGap();
                     succeed();
                 },
                 this::fail);

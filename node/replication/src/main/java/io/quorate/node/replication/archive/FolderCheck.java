@@ -68,6 +68,7 @@ final class FolderCheck {
     private final Errand errand;
     private final ReadBack readBack;
     private final UnledCheck unled;
+    private final GapCheck gap;
 
     // These four go by the names of objects.
     private final Set<String> flawed = new TreeSet<>();
@@ -97,12 +98,13 @@ final class FolderCheck {
         this.errand = new Errand(node, leader, replica, node.checks(), () -> check(0));
         this.readBack = new ReadBack(node, leader, replica, this);
         this.unled = new UnledCheck(node, leader, source);
+        this.gap = new GapCheck(node, leader, replica);
         this.checkedSlot = readBack.slot();
         this.checkedNanos = nowNanos();
     }
 
     Optional<ArchiveTrouble> trouble() {
-        return errand.trouble().or(readBack::trouble).or(unled::trouble);
+        return errand.trouble().or(readBack::trouble).or(unled::trouble).or(gap::trouble);
     }
 
     /** Call it once, with the first list of the folder. */
@@ -127,6 +129,7 @@ final class FolderCheck {
         errand.end();
         readBack.stop();
         unled.stop();
+        gap.stop();
     }
 
     boolean isAnyFlawed(List<Pack> packs) {
@@ -168,7 +171,14 @@ final class FolderCheck {
         isWanted |= awaitsManifest;
     }
 
+    void checkGap() {
+        if (!replica.isBeingReplaced()) {
+            gap.beginIfDue(archiver.gapEndMillis(), readBack.slot());
+        }
+    }
+
     void housekeep() {
+        checkGap();
         long intervals = TimeUnit.NANOSECONDS.toMillis(nowNanos() - checkedNanos)
                 / node.setup().intervalMillis();
         if (isWanted
@@ -397,8 +407,16 @@ final class FolderCheck {
         return cause + (some.size() > 1 ? ", with " + (some.size() - 1) + " more" : "");
     }
 
-    /** The worst harm that the flaws do. */
+    /** The worst harm, and of two alike the one that reaches the later time. */
     Optional<ArchiveFault> fault() {
+        return Stream.concat(faultOfFlaws().stream(), gap.fault().stream())
+                .reduce((ofFlaws, ofGap) -> ofFlaws.harm() == Harm.HISTORY
+                                && (ofGap.harm() == Harm.BACKUP || ofGap.beforeMillis() > ofFlaws.beforeMillis())
+                        ? ofGap
+                        : ofFlaws);
+    }
+
+    private Optional<ArchiveFault> faultOfFlaws() {
         return flaws.stream()
                 .map(Flaw::use)
                 .min(Comparator.naturalOrder())

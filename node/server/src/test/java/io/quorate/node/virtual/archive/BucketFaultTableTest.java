@@ -12,6 +12,7 @@ import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
+import io.quorate.node.virtual.ArchivedCluster;
 import io.quorate.node.virtual.ClusterSeed;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.raft.Prng;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -112,6 +114,35 @@ class BucketFaultTableTest {
             }
             checked.archived.awaitReceipt();
         }
+    }
+
+    @Test
+    @DisplayName("is named if a new leader takes its loss for a gap, until the times before have expired")
+    void lossThatLooksLikeGap() {
+        long keepMillis = 20 * ArchivedCluster.INTERVAL_MILLIS;
+        checked = new CheckedBucket(1, CheckedBucket.QUICK, Topic.COMPACTED.settings(), keepMillis);
+        for (int writes = 0; checked.log().newestManifest().snapshotIndex() < 60; writes++) {
+            assertTrue(writes < 20, "compaction has deleted no entries");
+            checked.write(35);
+            checked.settle();
+        }
+        checked.archived.awaitReceipt();
+        String folder = checked.log().shelf().keyOf("");
+        checked.restart(node -> checked.bucket.objects.keySet().removeIf(key -> key.startsWith(folder)));
+        long lostMillis = checked.archived.state().getUntilMs();
+
+        checked.cluster.poll("a gap", () -> checked.log().newestManifest().wholeSinceMillis() > 0);
+        checked.cluster.poll("a damaged backup", () -> checked.status().isDamaged());
+        checked.awaitHealthy();
+
+        assertTrue(checked.archived.state().getUntilMs() > lostMillis);
+        checked.assertRestores("after the gap");
+        checked.restart(node -> {});
+        checked.runOnePass();
+        String findings = checked.status().findings().toString();
+        assertTrue(findings.contains("a restore of table/0 to a time before"), findings);
+        checked.cluster.run(keepMillis);
+        assertEquals(List.of(), checked.status().findings());
     }
 
     private void spoil(String key, Harm harm) {
