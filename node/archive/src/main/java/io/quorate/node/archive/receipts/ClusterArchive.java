@@ -13,7 +13,6 @@ import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.archive.Archive;
-import io.quorate.node.replication.archive.UnledGroup;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;

@@ -3,6 +3,7 @@ package io.quorate.node.replication.archive;
 
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.replica.Replica;
@@ -19,6 +20,17 @@ public interface ArchivedReplica {
      * @param newestMillis the time of the newest receipt in the bucket, which this node may not know yet
      */
     record Receipted(ArchivedEnd end, long untilMillis, long newestMillis) {}
+
+    /**
+     * A group that no node leads any more, and that a restore to an earlier time needs: one of a deleted topic, or of a former folder.
+     * The history that a break has ended counts as such a group too.
+     *
+     * @param label names its owner in a sentence, unless that partition still exists
+     * @param end as the last receipt with this group has it
+     * @param fromMillis earlier times have expired in its folder, whatever this cluster keeps
+     * @param untilMillis later times do not need it
+     */
+    record UnledGroup(String label, BucketShelf shelf, ArchivedEnd end, long fromMillis, long untilMillis) {}
 
     Replica replica();
 

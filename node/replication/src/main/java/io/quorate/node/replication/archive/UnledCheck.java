@@ -4,6 +4,7 @@ package io.quorate.node.replication.archive;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveFault;
 import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.replication.archive.ArchivedReplica.UnledGroup;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.bucket.ArchiveSetup;
