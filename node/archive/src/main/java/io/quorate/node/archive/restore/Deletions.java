@@ -157,7 +157,7 @@ public final class Deletions {
             return;
         }
         List<ArchivedEnd> ends = MetadataCodec.decode(entry.payload()).change() instanceof Change.DeleteTopic delete
-                ? delete.ends()
+                ? MetadataCodec.archivedEndsOf(delete)
                 : List.of();
         deleted.add(new Deleted(topic, stampMillis, origin, registry.archive().getFolder(), ends));
         boolean hadReceipt = registry.archive().getFolder() == folder.id()

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterChange;
@@ -229,7 +228,10 @@ public sealed interface Change {
      * @param groupId the expected group id of partition 0; 0 matches any
      * @param ends of the partitions that were archived for the deletion. Only a restore reads them
      */
-    record DeleteTopic(String topic, long groupId, List<ArchivedEnd> ends) implements Change {
+    record DeleteTopic(String topic, long groupId, List<End> ends) implements Change {
+        /** The last archived entry of a partition. */
+        public record End(long groupId, long term, long index) {}
+
         public DeleteTopic(String topic, long groupId) {
             this(topic, groupId, List.of());
         }

@@ -6,6 +6,7 @@ import io.quorate.internal.v1.AdmitNodeCommand;
 import io.quorate.internal.v1.AlterSettingsCommand;
 import io.quorate.internal.v1.AlterTopicCommand;
 import io.quorate.internal.v1.AnsweredRequest;
+import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.ChangeNodeStateCommand;
 import io.quorate.internal.v1.CreateTopicCommand;
 import io.quorate.internal.v1.DeleteTopicCommand;
@@ -131,7 +132,7 @@ public final class MetadataCodec {
                 yield command.setDeleteTopic(DeleteTopicCommand.newBuilder()
                         .setTopic(delete.topic())
                         .setGroupId(delete.groupId())
-                        .addAllEnds(delete.ends()));
+                        .addAllEnds(archivedEndsOf(delete)));
             }
         };
     }
@@ -272,7 +273,7 @@ public final class MetadataCodec {
                 new Change.DeleteTopic(
                         command.getDeleteTopic().getTopic(),
                         command.getDeleteTopic().getGroupId(),
-                        command.getDeleteTopic().getEndsList());
+                        endsOf(command.getDeleteTopic().getEndsList()));
             case ALTER_TOPIC ->
                 new Change.AlterTopic(
                         command.getAlterTopic().getTopic(),
@@ -310,5 +311,21 @@ public final class MetadataCodec {
             partitions.add(replicas);
         }
         return partitions;
+    }
+
+    public static List<Change.DeleteTopic.End> endsOf(List<ArchivedEnd> archived) {
+        return archived.stream()
+                .map(end -> new Change.DeleteTopic.End(end.getGroupId(), end.getTerm(), end.getIndex()))
+                .toList();
+    }
+
+    public static List<ArchivedEnd> archivedEndsOf(Change.DeleteTopic delete) {
+        return delete.ends().stream()
+                .map(end -> ArchivedEnd.newBuilder()
+                        .setGroupId(end.groupId())
+                        .setTerm(end.term())
+                        .setIndex(end.index())
+                        .build())
+                .toList();
     }
 }

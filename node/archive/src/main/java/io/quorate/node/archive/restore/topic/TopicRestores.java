@@ -13,6 +13,7 @@ import io.quorate.node.archive.receipts.ClusterArchive;
 import io.quorate.node.archive.receipts.Flushed;
 import io.quorate.node.archive.receipts.Receipt;
 import io.quorate.node.cluster.metadata.Change;
+import io.quorate.node.cluster.metadata.MetadataCodec;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicName;
@@ -132,7 +133,7 @@ public final class TopicRestores {
                             .filter(end -> own.contains(end.getGroupId()))
                             .toList()
                     : List.of();
-            delete.accept(new Change.DeleteTopic(name, groups.get(0), ends));
+            delete.accept(new Change.DeleteTopic(name, groups.get(0), MetadataCodec.endsOf(ends)));
         });
     }
 
