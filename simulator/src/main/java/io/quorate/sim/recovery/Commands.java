@@ -22,6 +22,7 @@ import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.machine.UncheckedNode;
 import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -41,6 +42,7 @@ final class Commands {
     private final Faults faults;
     private final boolean compacts;
     private final Set<TopicPartition> toRecover = new TreeSet<>();
+    private final Set<UncheckedNode> toRestart = new LinkedHashSet<>();
     private boolean tiers;
     private int topics;
 
@@ -205,12 +207,26 @@ final class Commands {
                 "accept the loss of " + partition,
                 RareState.OPERATOR_ACCEPTED_LOSS,
                 (node, answer) -> node.acceptLoss(partition, gone, result -> {
-                    if (result instanceof Result.Refused<LostRecords> refused
-                            && refused.refusal().message().contains(DirectoryAdvice.AFTER_LOST_MEMBERS)) {
-                        toRecover.add(partition);
-                    }
+                    result.ifOkOrElse(lost -> {}, refusal -> noteAdvice(partition, refusal.message()));
                     answer.accept(result);
                 }));
+    }
+
+    private void noteAdvice(TopicPartition partition, String refusal) {
+        if (refusal.contains(DirectoryAdvice.AFTER_LOST_MEMBERS)) {
+            toRecover.add(partition);
+        }
+        cluster.nodes.stream()
+                .filter(node -> refusal.contains("restart node " + node.id() + ", and accept the loss then"))
+                .forEach(toRestart::add);
+    }
+
+    /** Returns and forgets the nodes that can accept a loss only after a restart. */
+    List<UncheckedNode> takeAdviceToRestart() {
+        List<UncheckedNode> advised =
+                toRestart.stream().filter(UncheckedNode::isUp).toList();
+        toRestart.clear();
+        return advised;
     }
 
     /** Returns and forgets the partitions for which a replica has advised a recovery. */

@@ -486,7 +486,10 @@ public final class OperatorRun {
                 .forEach(partition -> commands.acceptLoss(partition.partition()));
         Set<Long> stuck = voters.beyondRepair();
         Set<TopicPartition> advised = commands.takeAdviceToRecover();
+        List<UncheckedNode> toRestart = commands.takeAdviceToRestart();
         if (waitedMillis > 2 * GIVE_UP_AFTER_MILLIS) {
+            toRestart.forEach(faults::kill);
+            toRestart.forEach(faults::start);
             advised.forEach(partition -> stuck.add(partition.groupId()));
         }
         stuck.removeIf(groupId -> !needsRecovery(groupId));
