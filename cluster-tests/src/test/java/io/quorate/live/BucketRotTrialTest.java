@@ -96,14 +96,14 @@ class BucketRotTrialTest {
                 for (int round = 0; round < Integer.getInteger("rot.rounds"); round++) {
                     orders.awaitCommits(30);
                     Await.slowly(
-                            "the ledger has two full packs",
+                            "the ledger has three full packs",
                             Await.HANG,
                             () -> logOf(Orders.LEDGER)
                                             .newestManifest()
                                             .base()
                                             .packs()
                                             .size()
-                                    >= 2);
+                                    >= 3);
                     spoilLedger();
                     spoilTail(folder().logOf(0));
                     repairs.forEach((key, isMended) -> Await.slowly(key + " is mended", REPAIR_LIMIT, isMended));
@@ -163,7 +163,9 @@ class BucketRotTrialTest {
                 .flatMap(pack -> pack.location().stream())
                 .toList();
         Location first = packs.get(0);
-        Location last = packs.get(packs.size() - 1);
+        // Only this manifest names its last pack. A new leader that finds it damaged uploads that pack under another
+        // key.
+        Location last = packs.get(packs.size() - 2);
         List<String> lost = List.of(shelf.keyOfPack(first), shelf.keyOf(last.name(Manifest.SNAPSHOT_SUFFIX)));
         List<String> damaged = List.of(shelf.keyOfPack(last), shelf.keyOf(first.name(Manifest.SNAPSHOT_SUFFIX)));
         Stream.concat(lost.stream(), damaged.stream()).forEach(key -> {
