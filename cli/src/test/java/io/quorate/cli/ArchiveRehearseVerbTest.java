@@ -214,6 +214,7 @@ class ArchiveRehearseVerbTest {
         flipBitInEachPack();
         try {
             assertSays(3, arguments, "problem: ", "cold/0", ".pack", "groups:  1", "FAILED");
+            assertSays(3, arguments + " -o json", "name:cold,partitions:1,whole_partitions:0,");
         } finally {
             flipBitInEachPack();
         }

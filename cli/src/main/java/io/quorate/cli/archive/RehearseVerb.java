@@ -14,6 +14,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.archive.restore.ClusterRestore;
+import io.quorate.node.archive.restore.Loss;
 import io.quorate.node.archive.restore.RestoreRequest;
 import io.quorate.node.archive.restore.RestoredTopic;
 import io.quorate.node.cluster.metadata.TopicState;
@@ -264,15 +265,7 @@ final class RehearseVerb extends Verb {
         new Threads(READERS)
                 .forEach(
                         served,
-                        partition -> attempt(labelOf(partition), () -> {
-                            if (node.read(
-                                    partition,
-                                    restore.nextOffsetOf(partition.groupId()),
-                                    sampleBytes,
-                                    batch -> report.onBatch(partition.topic(), batch))) {
-                                report.onWholePartition(partition.topic());
-                            }
-                        }));
+                        partition -> attempt(labelOf(partition), () -> readPartition(restore, node, partition)));
         attempt("the list of groups", () -> node.groups()
                 .forEach(group -> attempt(
                         "group " + group.name(),
@@ -280,6 +273,23 @@ final class RehearseVerb extends Verb {
                                 .filter(position -> position.committed().isPresent())
                                 .count()))));
         report.endStep("read");
+    }
+
+    /** The markers at lost offsets do not count as records. */
+    private void readPartition(ClusterRestore restore, NodeReader node, TopicPartition partition) {
+        List<Loss> losses = restore.losses().stream()
+                .filter(loss -> loss.group().groupId() == partition.groupId())
+                .toList();
+        boolean isAtEnd = node.read(partition, restore.nextOffsetOf(partition.groupId()), sampleBytes, batch -> {
+            if (losses.stream()
+                    .noneMatch(
+                            loss -> loss.fromOffset() <= batch.baseOffset() && batch.baseOffset() < loss.toOffset())) {
+                report.onBatch(partition.topic(), batch);
+            }
+        });
+        if (isAtEnd && losses.isEmpty()) {
+            report.onWholePartition(partition.topic());
+        }
     }
 
     private List<TopicPartition> awaitServed(ClusterRestore restore, NodeReader node, TopicState topic) {

@@ -8,6 +8,9 @@ package io.quorate.node.api;
  */
 public record ArchiveTrouble(Kind kind, String message, long sinceMillis) {
 
+    /** Begins the message of a failed read. Such trouble keeps nothing from being archived, and may be over. */
+    public static final String OF_READ = "a read of old records: ";
+
     public enum Kind {
         /** The bucket cannot be reached, or fails. */
         ABSENT,

@@ -3,6 +3,7 @@ package io.quorate.node.archive.status;
 
 import static io.quorate.node.cluster.diagnosis.CompactionDiagnosis.time;
 
+import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
@@ -141,7 +142,7 @@ public record ArchiveDiagnosis(
                     List.of(),
                     "give all nodes the same archive.url, or none");
         }
-        if (isOverdue() || !troubled().isEmpty()) {
+        if (isOverdue() || !nodes(ArchiveDiagnosis::isHindered).isEmpty()) {
             addDisks(findings);
         }
         BucketDamage.findings(byNode, harm -> harm == ArchiveHarm.ARCHIVE_HARM_HISTORY)
@@ -182,6 +183,11 @@ public record ArchiveDiagnosis(
         return troubled;
     }
 
+    /** A node reports a failed read only if it has no other trouble. */
+    private static boolean isHindered(ArchiveProgress node) {
+        return node.hasTrouble() && !node.getTrouble().getMessage().startsWith(ArchiveTrouble.OF_READ);
+    }
+
     private Finding trouble(ArchiveTroubleKind kind, List<Integer> nodes) {
         ArchiveProgress first = nodes.stream()
                 .map(byNode::get)
@@ -212,6 +218,16 @@ public record ArchiveDiagnosis(
                                 "stop the cluster that runs on cloned disks, or give it a history of its own");
                     default -> List.of("cannot be reached", "bring the store or the mount back" + check);
                 };
+        if (nodes.stream().map(byNode::get).noneMatch(ArchiveDiagnosis::isHindered)) {
+            return new Finding(
+                    Cause.ARCHIVE_TROUBLE,
+                    Severity.WARNING,
+                    "a read from the archive " + first.getUrl() + " failed on " + PartitionEvidence.names(nodes)
+                            + ", first at " + time(first.getTrouble().getSinceMs()) + "; the error was: "
+                            + first.getTrouble().getMessage().substring(ArchiveTrouble.OF_READ.length()),
+                    List.of(),
+                    "if reads still fail, the archive " + words.get(0) + ": " + words.get(1));
+        }
         return new Finding(
                 Cause.ARCHIVE_TROUBLE,
                 Severity.WARNING,

@@ -51,6 +51,11 @@ final class BucketDamage {
                 .toList();
     }
 
+    /** A time is shown in whole seconds, and a restore to the bound itself may fail too. */
+    private static String roundedUp(long millis) {
+        return CompactionDiagnosis.time(millis + 1_000);
+    }
+
     private static String sentence(ArchiveDamage damage, List<Integer> nodes, String url) {
         String partition = damage.getPartition();
         if (partition.isEmpty()) {
@@ -70,8 +75,8 @@ final class BucketDamage {
                 "records of " + records + " cannot be read" + because + " on " + PartitionEvidence.names(nodes)
                         + " (set it to " + url + ")";
             case ARCHIVE_HARM_HISTORY ->
-                "a restore of " + records + " to a time before " + CompactionDiagnosis.time(damage.getBeforeMs())
-                        + " may fail" + because + " (put it back, or let those times expire)";
+                "a restore of " + records + " to a time before " + roundedUp(damage.getBeforeMs()) + " may fail"
+                        + because + " (put it back, or let those times expire)";
             default ->
                 "a restore of " + records + " may fail" + because + " (wait until its leader has archived it again)";
         };

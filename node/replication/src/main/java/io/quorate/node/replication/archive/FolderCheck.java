@@ -242,6 +242,7 @@ final class FolderCheck {
                         Consumer<List<Flaw>> judge = all -> {
                             suspects.removeAll(asked);
                             readBack.onListed(found.objects);
+                            endTroubleOfReads(found);
                             note(inventory.manifest(), found.sizes.keySet(), all);
                             mend(found, mendings);
                         };
@@ -258,6 +259,12 @@ final class FolderCheck {
         });
     }
 
+    private void endTroubleOfReads(Comparison found) {
+        replica.context().archive().ifPresent(access -> found.doubted.stream()
+                .filter(object -> !found.reading.faults().containsKey(object))
+                .forEach(object -> access.cache().onWhole(leader.shelf().keyOf(object.name()))));
+    }
+
     /** The part of a check that grows with the folder, and so is made off the event loop. */
     private static final class Comparison {
         final Inventory inventory;
@@ -265,6 +272,7 @@ final class FolderCheck {
         final List<ArchivedObject> objects;
         final Map<String, Long> sizes;
         final List<Flaw> flawsByList;
+        final List<ArchivedObject> doubted = new ArrayList<>();
         final ObjectReading reading;
 
         /** The names of the needed objects that have a note. */
@@ -276,7 +284,6 @@ final class FolderCheck {
             objects = needs.values().stream().map(Need::object).toList();
             flawsByList = inventory.flaws(needs.values(), Set.of());
             sizes = inventory.sizes();
-            List<ArchivedObject> doubted = new ArrayList<>();
             for (ArchivedObject object : objects) {
                 String name = object.name();
                 if (sizes.containsKey(name + NOTE_SUFFIX)) {

@@ -220,7 +220,13 @@ public final class DirectoryBucket implements Bucket {
         try {
             return work.run();
         } catch (AccessDeniedException denied) {
-            throw new BucketException(Kind.REFUSING, key, what + " in " + root + ": permission denied", null);
+            throw new BucketException(
+                    Kind.REFUSING,
+                    key,
+                    what + " in " + root + ": permission denied",
+                    "check the owner and mode of the directory and of all in it; this user must be allowed to read,"
+                            + " and a node's user also to write",
+                    null);
         } catch (IOException fault) {
             Kind kind = fault instanceof NoSpaceException
                     ? Kind.FULL

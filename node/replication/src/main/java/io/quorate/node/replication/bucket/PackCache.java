@@ -116,12 +116,12 @@ public final class PackCache {
         return failures;
     }
 
-    /** The last failure of a read, for five minutes, or until its object is fetched again. */
+    /** The last failure of a read, for five minutes, or until its object is fetched again or found whole. */
     public synchronized Optional<ArchiveTrouble> trouble(long nowMillis) {
         return recentFault()
                 .map(fault -> new ArchiveTrouble(
                         BucketException.kindOf(fault),
-                        "a read of old records: " + fault.getMessage(),
+                        ArchiveTrouble.OF_READ + fault.getMessage(),
                         nowMillis - millisSince(firstFaultNanos)));
     }
 
@@ -131,6 +131,11 @@ public final class PackCache {
                 && suspects.size() < SUSPECTS) {
             suspects.add(key);
         }
+    }
+
+    /** Call it when a check has verified each byte of an object. */
+    public synchronized void onWhole(String key) {
+        lastFault = lastFault.filter(fault -> !key.equals(lastFailedKey));
     }
 
     /** The keys that were noted since the last call. */

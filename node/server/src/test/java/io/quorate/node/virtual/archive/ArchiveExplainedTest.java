@@ -410,7 +410,10 @@ class ArchiveExplainedTest {
 
         VirtualCluster.open(topic.leader(), CompactedTopic.TABLE, VirtualCluster.from(0));
 
-        assertHas("lacks an object, as seen by node " + topic.leader().id().value(), await(Cause.ARCHIVE_TROUBLE));
+        String text = await(Cause.ARCHIVE_TROUBLE);
+        assertHas("failed on node " + topic.leader().id().value() + ", first at ", text);
+        assertHas("if reads still fail, the archive lacks an object", text);
+        assertEquals(Optional.empty(), textOf(Cause.ARCHIVE_FILLS_DISKS, findings()));
     }
 
     @Test

@@ -107,6 +107,32 @@ class BucketCheckTest {
                         .size());
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"put back", "repaired"})
+    @DisplayName("ends the trouble of a read, without a further read, once its pack is")
+    void troubleOfRead(String how) {
+        create(1, CheckedBucket.NEVER, CheckedBucket.TIERED);
+        String key = fill();
+        checked.topic.await("the release", () -> checked.remoteBytes() > 0);
+        boolean isLost = how.equals("put back");
+        if (isLost) {
+            cluster.run(ArchivedCluster.KEEP_MILLIS * 5 / 4);
+        }
+        byte[] intact = isLost ? checked.bucket.objects.remove(key) : checked.flip(key, 100);
+        cluster.read(checked.topic.leader(), TABLE, VirtualCluster.from(0));
+        if (isLost) {
+            checked.settle();
+            assertHas("failed on node 1", checked.status().findings().toString());
+            checked.bucket.objects.put(key, intact);
+        }
+
+        checked.settle();
+        checked.awaitHealthy();
+
+        assertArrayEquals(intact, checked.bucket.objects.get(key));
+        assertEquals(List.of(), checked.status().findings());
+    }
+
     @Test
     @DisplayName("replays the log to make a lost snapshot again")
     void snapshot() {
