@@ -73,7 +73,7 @@ public final class ClientHistory {
 
     /** Whether a retry waits to be compared with an original that is only in the bucket. No other append may need that. */
     public boolean awaitsBucket() {
-        return !coldRetries.stream().allMatch(SentBatch::isAcknowledged);
+        return !coldRetries.isEmpty();
     }
 
     /** Whether the records in the entry came from a writer that may send them again. */
@@ -143,6 +143,7 @@ public final class ClientHistory {
 
     /** Checks a node's answer that the batch is committed. */
     void onAcknowledged(SentBatch batch, LogEntry entry, long generation, boolean duplicate) {
+        coldRetries.remove(batch);
         long offset = entry.baseOffset();
         if (batch.isAcknowledged()) {
             require(
