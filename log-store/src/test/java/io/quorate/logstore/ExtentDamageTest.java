@@ -151,7 +151,7 @@ class ExtentDamageTest {
         }
     }
 
-    /** What follows the destroyed entries 3 to 12. */
+    /** The part of the log after the destroyed entries 3 to 12. */
     enum Behind {
         ENTRY,
         SEGMENT,
