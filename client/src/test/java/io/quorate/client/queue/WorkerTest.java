@@ -263,6 +263,24 @@ class WorkerTest {
     }
 
     @Test
+    @DisplayName("lets its client close without an error if it has failed, but has settled all its jobs")
+    void failedButSettled() throws Exception {
+        start(WorkerConfig.DEFAULT.withParallelism(2), job -> {
+            mayEnd.await();
+            throw new NoClassDefFoundError("Mailer");
+        });
+        deliver(LONG_LOCK, 0);
+        receives.take(); // The worker cannot end while this call waits.
+        mayEnd.countDown();
+        settles.take().answer(DONE);
+        assertEquals("jobs/0@0 RELEASED", heard.take());
+
+        client.close(Duration.ZERO);
+
+        assertInstanceOf(NoClassDefFoundError.class, failure());
+    }
+
+    @Test
     @DisplayName("releases a job whose failure it cannot even describe, as when the heap is full")
     void indescribable() throws Exception {
         start(ONE_JOB, job -> {

@@ -86,10 +86,14 @@ public final class QueueWorker implements Worker {
             if (awaitEnd(nanos)) {
                 return Optional.empty();
             }
-            loop.finishUnlessBlocked(loop.nanoTime() + ROUND_NANOS, () -> run.abandon(closed));
-            return run.ended()
-                    .getNow(Optional.empty())
-                    .map(failure -> closed.toException("worker of queue '" + queue + "'", Outcome.UNKNOWN));
+            AtomicBoolean hadJobs = new AtomicBoolean();
+            loop.finishUnlessBlocked(loop.nanoTime() + ROUND_NANOS, () -> {
+                hadJobs.set(run.hasJobs());
+                run.abandon(closed);
+            });
+            return hadJobs.get()
+                    ? Optional.of(closed.toException("worker of queue '" + queue + "'", Outcome.UNKNOWN))
+                    : Optional.empty();
         } catch (QuorateException interrupted) {
             loop.executeUnlessEnded(() -> run.abandon(closed));
             return Optional.of(interrupted);

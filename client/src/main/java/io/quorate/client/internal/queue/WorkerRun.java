@@ -98,9 +98,14 @@ final class WorkerRun {
         post(() -> {});
     }
 
+    /** Whether a job still runs, or is not settled yet. */
+    boolean hasJobs() {
+        return !locks.isEmpty() || !running.isEmpty();
+    }
+
     /** Interrupts the handlers, and ends the run without settling its jobs. */
     void abandon(Failure cause) {
-        if (!locks.isEmpty() || !running.isEmpty() || !stopping) {
+        if (hasJobs() || !stopping) {
             fail(cause);
         }
         locks.loseAll(cause);
@@ -123,7 +128,7 @@ final class WorkerRun {
         if (ended.isDone()) {
             return;
         }
-        if (stopping && running.isEmpty() && locks.isEmpty() && !receiving) {
+        if (stopping && !hasJobs() && !receiving) {
             end();
             return;
         }
