@@ -90,14 +90,17 @@ class UpgradeLiveTest {
     private QuorateClient client;
 
     private String run(List<String> with, String... verb) {
+        QuorateProcess.Outcome outcome = outcomeOf(with, verb);
+        assertEquals(0, outcome.exitCode(), () -> String.join(" ", verb) + ": " + outcome + cluster.logs());
+        return outcome.output();
+    }
+
+    private QuorateProcess.Outcome outcomeOf(List<String> with, String... verb) {
         List<String> patient = new ArrayList<>(List.of(verb));
         patient.addAll(List.of("--timeout", "60s"));
         String[] arguments = patient.toArray(String[]::new);
         // The verbs of this build need no process of their own.
-        QuorateProcess.Outcome outcome =
-                with.equals(latest) ? cluster.quorate(arguments) : cluster.quorate(with, arguments);
-        assertEquals(0, outcome.exitCode(), () -> String.join(" ", verb) + ": " + outcome + cluster.logs());
-        return outcome.output();
+        return with.equals(latest) ? cluster.quorate(arguments) : cluster.quorate(with, arguments);
     }
 
     private void append(String topic, int partition) {
@@ -174,7 +177,13 @@ class UpgradeLiveTest {
         run(user, "topic", "trim", topic + "/0@1");
         assertEquals("two\nthree\n", run(user, "read", topic + "/0"));
         run(user, "topic", "delete", topic);
-        assertTrue(run(user, "cluster", "status").contains("healthy: all 3 nodes are up"));
+        // Partitions return to a restarted node one by one, and each has no leader for a moment.
+        QuorateProcess.Outcome status =
+                Await.value("no leadership is being handed over", LiveCluster.FAILOVER_LIMIT, () -> Optional.of(
+                                outcomeOf(user, "cluster", "status"))
+                        .filter(found -> !found.output().contains("no leader yet")));
+        assertEquals(0, status.exitCode(), status::toString);
+        assertTrue(status.output().contains("healthy: all 3 nodes are up"), status::toString);
     }
 
     private void restart(LiveCluster.Node node, List<String> with, NumberedLoad load) {
