@@ -39,6 +39,8 @@ tab.on('pageerror', error => breaches.push(error.stack));
 // The shell catches the error of a screen, and logs it. Chromium's own messages, as of a refused call, have no arguments.
 tab.on('console', message => message.type() === 'error' && message.args().length > 0 && breaches.push(message.text()));
 await tab.addInitScript(() => addEventListener('securitypolicyviolation', event => console.error(`violation of ${event.effectiveDirective}`)));
+// Playwright checks a click's target only when the mouse goes down. Arriving data may move the target before it goes up again.
+await profile.addInitScript(() => document.addEventListener('pointerdown', ({target, pointerId}) => target.closest('a, button')?.setPointerCapture(pointerId)));
 
 /**
  * A test that gets an empty page, without a login. It also fails if the page breaks the content security policy, asks an origin

@@ -74,6 +74,21 @@ describe('the checks of every screen', () => {
     assert.deepEqual(breaches.splice(0), ['violation of require-trusted-types-for']);
   });
 
+  inBrowser('a click reaches a button or link that moves while the mouse is down', async page => {
+    await page.goto(site.address);
+    await page.evaluate(() => {
+      document.body.innerHTML = `
+        <main onmousedown="this.style.marginTop = this.offsetTop + 200 + 'px'">
+          <button onclick="document.title = 'pressed'"><b>Button</b></button> <a href="#followed">Link</a>
+        </main>`;
+    });
+
+    await press(page, 'Button');
+    await follow(page, 'Link');
+
+    assert.deepEqual(await page.evaluate(() => [document.title, location.hash]), ['pressed', '#followed']);
+  });
+
   inBrowser('a request to another origin is noticed', async (page, breaches) => {
     await page.goto(site.address);
 

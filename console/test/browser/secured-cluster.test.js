@@ -191,7 +191,6 @@ describe('a namespace', () => {
     await press(page, 'Log out');
 
     await openAs(page, ada, '');
-    // The lists above the button move it when they arrive, and a click would miss it.
     await Promise.all(['No topics yet', 'No groups yet', 'No users yet'].map(text => see(page, text)));
     await press(page, 'Change defaults');
     await dialog.getByRole('textbox', {name: 'Partitions'}).fill('2');
