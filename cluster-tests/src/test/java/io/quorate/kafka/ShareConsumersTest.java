@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.kafka.Shares.Ack;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,8 +58,10 @@ class ShareConsumersTest {
     private static final Map<String, String> SETTINGS = Map.of(
             "queue.backoff.ms", "1", "share.record.lock.duration.ms", "1h", "share.heartbeat.interval.ms", "200");
 
+    /** An election would end the consumers' locks, so a node that stalls must stay the leader. */
     @AutoClose
-    private static final TestCluster CLUSTER = TestCluster.start(3);
+    private static final TestCluster CLUSTER =
+            TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("raft.election_timeout_ticks", "150"));
 
     @AutoClose
     private static final Admin ADMIN = Admin.create(Map.of("bootstrap.servers", CLUSTER.kafkaAddress()));
