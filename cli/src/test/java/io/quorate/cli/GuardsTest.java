@@ -315,9 +315,7 @@ class GuardsTest {
         if (trial.contains("%-jobs")) {
             client.queues().create(name + "-jobs", topic);
             client.queues().reset(name + "-jobs", List.of(OffsetReset.of(topic, 0, Position.offset(4))));
-            while (!startOfQueue(name).equals("4")) {
-                Pause.millis(20);
-            }
+            assertEquals("4", startOfQueue(name));
         }
         // A node reports a size a moment late, and the youngest record must be older than the shortest retention.
         try (ClusterProbe probe = new ClusterProbe(config())) {
@@ -349,9 +347,18 @@ class GuardsTest {
         return state;
     }
 
-    /** Returns "?" until the partition has learnt of the last reset. */
+    /** Waits until the asked node and the partition's leader have learnt of the last reset. */
     private static String startOfQueue(String name) {
-        return run(cli(), "queue describe %-jobs", name).out().split("\t", -1)[6];
+        // A node catches up with the metadata leader before it calls a queue unknown.
+        assertEquals(
+                ExitCode.NOT_FOUND, run(cli(), "queue describe missing", name).exitCode());
+        while (true) {
+            String start = run(cli(), "queue describe %-jobs", name).out().split("\t", -1)[6];
+            if (!start.equals("?")) {
+                return start;
+            }
+            Pause.millis(20);
+        }
     }
 
     private static void assertSays(String words, Ran ran) {
