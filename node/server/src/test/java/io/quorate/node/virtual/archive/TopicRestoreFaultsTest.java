@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.StoredRestore;
 import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.TopicPartition;
@@ -15,12 +16,16 @@ import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.testing.MemoryBucket;
 import io.quorate.node.virtual.ArchivedCluster;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.VirtualRecovery;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -300,6 +305,45 @@ class TopicRestoreFaultsTest {
         says("quorate topic delete copy", copy().refusal().message());
         cluster.delete(COPY).value();
         assertCopyHas(3);
+    }
+
+    @ParameterizedTest(name = "at {0}")
+    @EnumSource(names = {"STAGE_COPYING", "STAGE_STARTING"})
+    @DisplayName("outlasts a leader that has another bucket")
+    void otherBucketOfLeader(StoredRestore.Stage stage) {
+        start(3);
+        create(ORDERS, 3);
+        copy().value();
+        cluster.await("the stage", () -> stageOfCopy().equals(Optional.of(stage)));
+        new VirtualRecovery(cluster).stopAll();
+        VirtualNode odd = cluster.node(1);
+        odd.bucket = new MemoryBucket("memory://second");
+        archived.bucket.trouble = ArchiveTrouble.Kind.ABSENT;
+        cluster.all().forEach(VirtualNode::start);
+        cluster.poll("the odd node to lead", () -> {
+            Replica registry = cluster.metadataLeader().sources().metadata().replica();
+            registry.peers().handOver(odd.id());
+            return registry.core().self().equals(odd.id());
+        });
+
+        cluster.run(10_000);
+
+        assertEquals(Optional.of(stage), stageOfCopy());
+        archived.bucket.trouble = null;
+        odd.kill();
+        odd.bucket = archived.bucket;
+        odd.start();
+        assertCopyHas(3);
+    }
+
+    private Optional<StoredRestore.Stage> stageOfCopy() {
+        return cluster.metadataLeader()
+                .sources()
+                .metadata()
+                .registry()
+                .restores()
+                .of(COPY)
+                .map(StoredRestore::getStage);
     }
 
     /** Tries every 31st object; {@code -Dobjects.step=1} tries all. Each gets a new cluster, because requests take time. */

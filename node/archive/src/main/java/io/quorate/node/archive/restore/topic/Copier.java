@@ -188,13 +188,21 @@ final class Copier {
                                         + progress.lostOrigin.orElseThrow().getMessage()));
                 return;
             }
-            if (!isLed && progress.waitedMillis >= progress.checkDueMillis) {
+            if (!isLed && progress.waitedMillis >= progress.checkDueMillis && hasBucketOfCluster()) {
                 checkOrigins(progress, partitions);
             }
             progress.partition += isLed ? 1 : 0;
             progress.waitedMillis = isLed ? 0 : progress.waitedMillis + POLL_MILLIS;
             resume(progress, isLed ? 0 : POLL_MILLIS);
         }
+    }
+
+    /** With a wrong {@code archive.url}, each object seems lost. The registry takes a leader's URL once that has proved right. */
+    private boolean hasBucketOfCluster() {
+        return archive.setup()
+                .bucket()
+                .url()
+                .equals(context.registry().archive().getUrl());
     }
 
     /** This node need not be a founder, so it reads for itself. A founder starts no partition until it has all its origins. */
@@ -259,7 +267,7 @@ final class Copier {
                         fault -> {
                             isCopying = false;
                             ArchiveTrouble.Kind kind = BucketException.kindOf(fault);
-                            if (kind == ArchiveTrouble.Kind.MISSING
+                            if ((kind == ArchiveTrouble.Kind.MISSING && hasBucketOfCluster())
                                     || (kind == ArchiveTrouble.Kind.DAMAGED
                                             && ++progress.damagedAttempts >= ATTEMPTS)) {
                                 commit(progress, Restores.failed(progress.restore, describe(fault)));
