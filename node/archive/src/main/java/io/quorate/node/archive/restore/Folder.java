@@ -12,7 +12,6 @@ import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
-import io.quorate.node.time.ClusterClock;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -198,7 +197,8 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
         long certainMillis = untilMillis() - Receipt.SKEW_MILLIS;
         for (int place = receipts.size() - 1; place >= 0; place--) {
             Receipt receipt = receipts.get(place);
-            if (receipt.untilMillis() > untilMillis() + ClusterClock.DIFFERENCE_MILLIS) {
+            // The clocks of two leaders may differ from the true time in opposite directions.
+            if (receipt.untilMillis() > untilMillis() + 2 * Receipt.SKEW_MILLIS) {
                 return Optional.of(receipt.get(Receipt.shelfOf(bucket, id)));
             }
             Optional<ArchiveReceipt> inTime = Optional.of(receipt)

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Notes at which entries one participant has the parts and the ends of the transactions that are near its cut. */
@@ -96,24 +97,26 @@ abstract class Parts implements LogCut.Reader {
 
         private PartitionReplay replay;
 
-        /** The offsets that consumers have staged, and that the stable offset has not reached yet. */
-        private final NavigableSet<Long> awaited;
+        /** Among the entries whose stamps allow them to be causes. */
+        final StableIndexes near;
 
-        /** By staged offset: the first entry after which all records before it are decided, or else are there. */
-        final Map<Long, Long> stableIndexes = new TreeMap<>();
+        /** Among all entries of the receipt, for when the stamps do not tell. */
+        final StableIndexes vouched;
 
         OfPartition(LogCut cut, NavigableSet<Long> stagedOffsets) {
             super(cut);
             this.replay = new PartitionReplay(cut.name());
-            this.awaited = stagedOffsets;
+            this.near = new StableIndexes(stagedOffsets);
+            this.vouched = new StableIndexes(stagedOffsets);
         }
 
         @Override
         public void restore(GroupSnapshot snapshot) {
             replay.restore(snapshot);
             replay.transactions().open().forEach(transaction -> add(transaction, 0));
-            awaited.headSet(replay.transactions().stableOffset(snapshot.nextOffset()), true)
-                    .clear();
+            long stable = replay.transactions().stableOffset(snapshot.nextOffset());
+            near.skipTo(stable);
+            vouched.skipTo(stable);
         }
 
         @Override
@@ -131,8 +134,12 @@ abstract class Parts implements LogCut.Reader {
             if (transaction != null) {
                 add(transaction, entry.index());
             }
+            long stable = replay.transactions().stableOffset(entry.nextOffset());
             if (cut.mayBeCause()) {
-                noteInputs(entry);
+                near.note(entry, stable);
+            }
+            if (entry.index() <= cut.vouchedIndex()) {
+                vouched.note(entry, stable);
             }
         }
 
@@ -141,14 +148,34 @@ abstract class Parts implements LogCut.Reader {
         public void onEnd() {
             replay = new PartitionReplay(cut.name());
         }
+    }
 
-        private void noteInputs(LogEntry entry) {
+    /** Finds for each staged offset the first entry after which all records before it are decided, or else are there. */
+    static final class StableIndexes {
+        /** The offsets that the stable offset has not reached yet. */
+        private final NavigableSet<Long> awaited;
+
+        private final Map<Long, Long> byOffset = new TreeMap<>();
+
+        private StableIndexes(NavigableSet<Long> stagedOffsets) {
+            this.awaited = new TreeSet<>(stagedOffsets);
+        }
+
+        private void skipTo(long stableOffset) {
+            awaited.headSet(stableOffset, true).clear();
+        }
+
+        private void note(LogEntry entry, long stableOffset) {
             awaited.subSet(entry.baseOffset(), false, entry.nextOffset(), true)
-                    .forEach(offset -> stableIndexes.put(offset, entry.index()));
-            long stable = replay.transactions().stableOffset(entry.nextOffset());
-            while (!awaited.isEmpty() && awaited.first() <= stable) {
-                stableIndexes.put(awaited.pollFirst(), entry.index());
+                    .forEach(offset -> byOffset.put(offset, entry.index()));
+            while (!awaited.isEmpty() && awaited.first() <= stableOffset) {
+                byOffset.put(awaited.pollFirst(), entry.index());
             }
+        }
+
+        /** 0 if no entry has reached the offset. */
+        long of(long offset) {
+            return byOffset.getOrDefault(offset, 0L);
         }
     }
 
