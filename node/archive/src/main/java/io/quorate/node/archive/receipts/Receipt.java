@@ -48,6 +48,11 @@ public record Receipt(long number, long random, long untilMillis) {
                 .toList();
     }
 
+    /** Whether the receipt before this one has covered the time too. After the clocks were set back, their times do not tell. */
+    public static boolean hadPreviousFor(ArchiveReceipt content, long millis) {
+        return millis <= content.getPreviousUntilMs() && content.getPreviousUntilMs() < content.getUntilMs();
+    }
+
     private static String digitsOf(long number) {
         return String.format(Locale.ROOT, "%012d", number);
     }

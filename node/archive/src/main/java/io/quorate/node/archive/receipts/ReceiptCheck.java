@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 
 /**
  * Reads each receipt once in each pass of the checks, and deletes the damaged ones. The next receipt covers the time of a
- * missing one, but a damaged one stops a restore. Event loop only.
+ * missing one, except across a break or a gap; see {@link UnledGroups}. Event loop only.
  */
 final class ReceiptCheck {
     private final Archive node;

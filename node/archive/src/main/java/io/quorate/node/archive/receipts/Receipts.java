@@ -414,6 +414,9 @@ final class Receipts {
         if (state().hasSource()) {
             content.setSource(state().getSource());
         }
+        if (context.registry().features().isOn(Feature.CHECKED_ARCHIVE)) {
+            content.setPreviousUntilMs(state().getUntilMs());
+        }
         ArchiveReceipt all = content.setClusterId(node.clusterId())
                 .setBeganMs(state().getBeganMs())
                 .setWrittenMs(context.time().millis())

@@ -6,6 +6,7 @@ import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.Vouch;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -189,7 +190,15 @@ final class Rounds {
                         round,
                         nextGroupId,
                         groups.values().stream()
-                                .map(group -> group.vouched.getEnd())
+                                .map(group -> endForReceipt(group.vouched))
                                 .toList()));
+    }
+
+    private ArchivedEnd endForReceipt(Vouch vouch) {
+        return registry.features().isOn(Feature.CHECKED_ARCHIVE)
+                ? vouch.getEnd().toBuilder()
+                        .setWholeSinceMs(vouch.getWholeSinceMs())
+                        .build()
+                : vouch.getEnd();
     }
 }

@@ -5,6 +5,7 @@ import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.replication.archive.ArchivedReplica.Ending;
 import io.quorate.node.replication.archive.ArchivedReplica.Receipted;
 import io.quorate.node.replication.archive.ArchivedReplica.UnledGroup;
 import io.quorate.node.replication.archive.ObjectReading;
@@ -15,11 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /** Finds in the receipts of a folder the groups and the histories that have ended, without reading each receipt. Blocks. */
-final class UnledGroups {
+public final class UnledGroups {
     private final BucketShelf shelf;
     private final String label;
     private final long fromMillis;
@@ -64,6 +65,17 @@ final class UnledGroups {
         return groups;
     }
 
+    /** The times of the lost receipts for which no other can stand in, because a break or a gap lies next to them. */
+    public static List<Long> lostReceipts(BucketShelf shelf, List<Receipt> timed, long keptFromMillis) {
+        return new UnledGroups(shelf, "", timed, keptFromMillis)
+                .find(false).stream()
+                        .filter(group ->
+                                group.ending() == Ending.LOST_RECEIPT && group.untilMillis() > group.fromMillis())
+                        .map(group -> group.untilMillis() - 1)
+                        .distinct()
+                        .toList();
+    }
+
     /** The group's end in the last intact receipt before this time; empty if that receipt does not name the group. */
     static Optional<Receipted> receiptBefore(BucketShelf shelf, long groupId, long millis) {
         List<Receipt> all = timedReceipts(shelf);
@@ -105,7 +117,7 @@ final class UnledGroups {
             if (hasEnded) {
                 last.content()
                         .getEndsList()
-                        .forEach(end -> add(end, last.content().getUntilMs()));
+                        .forEach(end -> add(end, last.content().getUntilMs(), Ending.FOLDER));
             }
         });
         return found;
@@ -113,13 +125,9 @@ final class UnledGroups {
 
     /** Group ids are never used again, and generations only rise. So two receipts tell whether anything may have ended between them. */
     private void findBetween(Read older, Read newer) {
-        Map<Long, Long> before = generationsOf(older);
-        Map<Long, Long> left = generationsOf(newer);
-        // A group that has begun between them may have had a break too.
-        LongPredicate mayHaveBreak =
-                groupId -> Breaks.lieBetween(before.getOrDefault(groupId, 0L), left.getOrDefault(groupId, 0L));
-        if (left.keySet().containsAll(before.keySet())
-                && left.keySet().stream().noneMatch(mayHaveBreak::test)
+        Map<Long, ArchivedEnd> left = endsOf(newer);
+        if (left.keySet().containsAll(endsOf(older).keySet())
+                && left.values().stream().noneMatch(interruptedSince(older))
                 && LongStream.range(
                                 older.content().getNextGroupId(),
                                 newer.content().getNextGroupId())
@@ -134,29 +142,60 @@ final class UnledGroups {
                             findBetween(older, between);
                             findBetween(between, newer);
                         },
-                        () -> older.content().getEndsList().forEach(end -> {
-                            if (!left.containsKey(end.getGroupId())) {
-                                add(end, newer.content().getUntilMs());
-                            } else if (end.getIndex() > 0 && mayHaveBreak.test(end.getGroupId())) {
-                                // A restore to any later time takes the history that the newer receipt names.
-                                add(end, older.content().getUntilMs() + 1);
-                            }
-                        }));
+                        () -> addBetween(older, newer));
+    }
+
+    /** Only for two receipts without an intact one between them. */
+    private void addBetween(Read older, Read newer) {
+        Map<Long, ArchivedEnd> left = endsOf(newer);
+        Predicate<ArchivedEnd> isInterrupted = interruptedSince(older);
+        long nextMillis = older.content().getUntilMs() + 1;
+        for (ArchivedEnd end : older.content().getEndsList()) {
+            ArchivedEnd later = left.get(end.getGroupId());
+            if (later == null) {
+                add(end, newer.content().getUntilMs(), Ending.FOLDER);
+            } else if (end.getIndex() > 0 && isInterrupted.test(later)) {
+                // A restore to any later time takes the history that the newer receipt names.
+                add(end, nextMillis, Ending.RECEIPT);
+            }
+        }
+        long previousMillis = newer.content().getPreviousUntilMs();
+        // The registry may never have named the older one, and its time may come from a clock that was behind.
+        if (Receipt.hadPreviousFor(newer.content(), nextMillis)
+                && receipts.subList(0, older.place()).stream()
+                        .noneMatch(each -> each.untilMillis() == previousMillis)) {
+            left.values().stream()
+                    .filter(isInterrupted)
+                    .forEach(end -> add(end, previousMillis + 1, Ending.LOST_RECEIPT));
+        }
+    }
+
+    /** Tells the later ends that a break or a gap may separate from this receipt. A group that has begun since may have had one too. */
+    private static Predicate<ArchivedEnd> interruptedSince(Read older) {
+        Map<Long, ArchivedEnd> ends = endsOf(older);
+        return later -> {
+            ArchivedEnd before = ends.getOrDefault(later.getGroupId(), ArchivedEnd.getDefaultInstance());
+            // A receipt from before level 4 tells of no gap, but each one had ended by its time.
+            boolean hasGap = later.getWholeSinceMs() != before.getWholeSinceMs()
+                    && later.getWholeSinceMs() > older.content().getUntilMs();
+            return hasGap || Breaks.lieBetween(before.getTerm(), later.getTerm());
+        };
     }
 
     /** By group id. */
-    private static Map<Long, Long> generationsOf(Read receipt) {
-        Map<Long, Long> generations = new TreeMap<>();
-        receipt.content().getEndsList().forEach(end -> generations.put(end.getGroupId(), end.getTerm()));
-        return generations;
+    private static Map<Long, ArchivedEnd> endsOf(Read receipt) {
+        Map<Long, ArchivedEnd> ends = new TreeMap<>();
+        receipt.content().getEndsList().forEach(end -> ends.put(end.getGroupId(), end));
+        return ends;
     }
 
-    private void add(ArchivedEnd end, long untilMillis) {
+    private void add(ArchivedEnd end, long untilMillis, Ending ending) {
         found.add(new UnledGroup(
                 label,
                 new BucketShelf(shelf.bucket(), shelf.folder(), end.getGroupId()),
                 end,
                 fromMillis,
-                untilMillis));
+                untilMillis,
+                ending));
     }
 }

@@ -246,6 +246,18 @@ final class LogCut {
         }
     }
 
+    /** Notes that the receipt which told the history at this time is lost, and that the next one may name a later history. */
+    void lackReceipt(long untilMillis) {
+        String cause = Receipt.shelfOf(folder.bucket(), folder.id()).keyOf("")
+                + " lacks the receipt whose name ends with " + untilMillis;
+        if (!terms.takesShortLogs()) {
+            throw new RecoveryRefusedException(
+                    name.label() + " may lack records that were given up after this time, because " + cause,
+                    "choose the time of another receipt; or bring back that one; or add --accept-loss");
+        }
+        shortage = Optional.of(cause);
+    }
+
     /** The first objects after a break have no entries. They must not hide the records that the last receipt names. */
     private ArchivedLog lastHistoryOf(ArchivedLog all) {
         ArchivedLog last = all.inLastHistory();

@@ -3,8 +3,10 @@ package io.quorate.node.archive.restore;
 
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.OpenTransaction;
+import io.quorate.node.archive.receipts.Receipt;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
@@ -139,7 +141,7 @@ public final class RestorePoint {
     /** By group id: ends that were archived between two receipts. */
     private final Map<Long, ArchivedEnd> flushedEnds = new TreeMap<>();
 
-    /** Null until a group lacks an end in {@link #ends}. */
+    /** Null until a group lacks an end in {@link #ends}, or a receipt is lost. */
     private @Nullable Map<Long, ArchivedEnd> endsBefore;
 
     /** @param ending the groups of a topic that was deleted at this time. They keep all that they have */
@@ -232,7 +234,7 @@ public final class RestorePoint {
         Optional<ArchivedEnd> end = Optional.ofNullable(ends.get(name.groupId()))
                 .or(() -> receipt.filter(found -> name.groupId() >= found.getNextGroupId())
                         .map(found -> ArchivedEnd.getDefaultInstance()));
-        return new LogCut(
+        LogCut cut = new LogCut(
                 folder,
                 terms,
                 name,
@@ -242,13 +244,34 @@ public final class RestorePoint {
                 end.isPresent() ? Optional.empty() : endBefore(name),
                 earlierEnds.getOrDefault(name.groupId(), ArchivedEnd.getDefaultInstance()),
                 memory);
+        receipt.filter(found -> Receipt.hadPreviousFor(found, millis) && mayBreakAfterTime(name))
+                .ifPresent(found -> cut.lackReceipt(found.getPreviousUntilMs()));
+        return cut;
     }
 
-    private Optional<ArchivedEnd> endBefore(GroupName name) {
+    /** Whether the receipt names another history than the one before the time. A gap that has ended by the time dates that break. */
+    private boolean mayBreakAfterTime(GroupName name) {
+        ArchivedEnd end = ends.getOrDefault(name.groupId(), ArchivedEnd.getDefaultInstance());
+        return (end.getWholeSinceMs() == 0 || end.getWholeSinceMs() > millis)
+                && Breaks.lieBetween(
+                        endsBefore()
+                                .getOrDefault(name.groupId(), ArchivedEnd.getDefaultInstance())
+                                .getTerm(),
+                        end.getTerm())
+                // A restored group begins with a break, and its folder has nothing from before.
+                && folder.logOf(name.groupId()).items().stream()
+                        .anyMatch(item -> Breaks.lieBetween(item.at().step().generation(), end.getTerm()));
+    }
+
+    private Map<Long, ArchivedEnd> endsBefore() {
         if (endsBefore == null) {
             endsBefore = folder.endsBefore(terms.isPastReceipt() ? Long.MAX_VALUE : millis);
         }
-        return Stream.of(endsBefore, flushedEnds)
+        return endsBefore;
+    }
+
+    private Optional<ArchivedEnd> endBefore(GroupName name) {
+        return Stream.of(endsBefore(), flushedEnds)
                 .flatMap(known -> Stream.ofNullable(known.get(name.groupId())))
                 .max(Comparator.comparingLong(ArchivedEnd::getTerm).thenComparingLong(ArchivedEnd::getIndex));
     }

@@ -7,6 +7,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.archive.receipts.Receipt;
+import io.quorate.node.archive.receipts.UnledGroups;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Location;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 
 /**
  * Reads every byte that a restore from one folder could need, and names each object that is missing or damaged. The cluster may
@@ -48,6 +50,12 @@ public final class Verification {
 
     /** The end of one history of a group, with the time of the last receipt that names it. */
     private record Reach(ArchivedEnd end, long untilMillis) {
+        boolean isBeforeGapOf(ArchiveManifest manifest) {
+            return untilMillis < manifest.madeMillis()
+                    && end.getWholeSinceMs() != manifest.wholeSinceMillis()
+                    && end.getIndex() < manifest.base().lastEntry().index();
+        }
+
         Reach join(Reach other) {
             return new Reach(isLater(end, other.end) ? end : other.end, Math.max(untilMillis, other.untilMillis));
         }
@@ -72,7 +80,7 @@ public final class Verification {
     public static void run(Folder folder, long nowMillis, RestorePoint.Workers workers, Listener listener) {
         Verification verification = new Verification(folder, nowMillis, listener);
         BucketShelf receipts = Receipt.shelfOf(folder.bucket(), folder.id());
-        // By group id: one for each history that a kept receipt names.
+        // By group id: one for each stretch between breaks and gaps that a kept receipt names.
         Map<Long, List<Reach>> ends = Collections.synchronizedMap(new TreeMap<>());
         workers.forEach(
                 folder.receipts(),
@@ -86,7 +94,8 @@ public final class Verification {
                                         end.getGroupId(),
                                         (groupId, known) -> with(
                                                 known == null ? List.of() : known,
-                                                new Reach(end, receipt.untilMillis()))));
+                                                new Reach(end, receipt.untilMillis()),
+                                                Verification::shareStretch)));
                     }
                 }));
         Folder.groupIds(folder.bucket(), folder.id())
@@ -94,15 +103,44 @@ public final class Verification {
                         groupId,
                         List.of(new Reach(
                                 ArchivedEnd.newBuilder().setGroupId(groupId).build(), folder.untilMillis()))));
-        workers.forEach(ends.values().stream().flatMap(List::stream).toList(), verification::checkHistory);
+        workers.forEach(List.copyOf(ends.values()), verification::checkGroup);
+        verification.checkLostReceipts(receipts);
     }
 
-    private static List<Reach> with(List<Reach> known, Reach added) {
+    /** One that was listed is damaged, and named already, or has expired since. */
+    private void checkLostReceipts(BucketShelf shelf) {
+        for (long millis : UnledGroups.lostReceipts(shelf, folder.receipts(), keptFromMillis)) {
+            if (folder.receipts().stream().noneMatch(receipt -> receipt.untilMillis() == millis)) {
+                lacks(shelf, "receipt whose name ends with " + millis, millis);
+            }
+        }
+    }
+
+    private void checkGroup(List<Reach> stretches) {
+        List<Reach> histories = List.of();
+        for (Reach stretch : stretches) {
+            histories = with(histories, stretch, Verification::shareHistory);
+        }
+        histories.forEach(history -> checkHistory(
+                history,
+                stretches.stream()
+                        .filter(stretch -> shareHistory(stretch.end(), history.end()))
+                        .toList()));
+    }
+
+    private static boolean shareHistory(ArchivedEnd one, ArchivedEnd other) {
+        return !Breaks.lieBetween(0, Math.abs(one.getTerm() - other.getTerm()));
+    }
+
+    private static boolean shareStretch(ArchivedEnd one, ArchivedEnd other) {
+        return shareHistory(one, other) && one.getWholeSinceMs() == other.getWholeSinceMs();
+    }
+
+    private static List<Reach> with(List<Reach> known, Reach added, BiPredicate<ArchivedEnd, ArchivedEnd> areAlike) {
         List<Reach> histories = new ArrayList<>();
         Reach joined = added;
         for (Reach other : known) {
-            if (Breaks.lieBetween(
-                    0, Math.abs(other.end().getTerm() - added.end().getTerm()))) {
+            if (!areAlike.test(other.end(), added.end())) {
                 histories.add(other);
             } else {
                 joined = joined.join(other);
@@ -116,7 +154,7 @@ public final class Verification {
         return one.getTerm() != other.getTerm() ? one.getTerm() > other.getTerm() : one.getIndex() > other.getIndex();
     }
 
-    private void checkHistory(Reach history) {
+    private void checkHistory(Reach history, List<Reach> stretches) {
         ArchivedEnd end = history.end();
         ArchivedLog all = folder.logOf(end.getGroupId());
         ArchivedLog log = end.getIndex() > 0 ? all.inHistoryOf(end.getTerm()) : all.inLastHistory();
@@ -138,6 +176,13 @@ public final class Verification {
                         && manifest.madeMillis() > Math.max(folder.fromMillis(), keptFromMillis)) {
                     if (manifest.wholeSinceMillis() == manifest.madeMillis()) {
                         listener.onGap(end.getGroupId(), manifest.madeMillis());
+                        // Entries that a receipt has named before the gap are not a part of it.
+                        stretches.stream()
+                                .filter(stretch -> stretch.isBeforeGapOf(manifest)
+                                        && stretch.end().getIndex() > reachBefore)
+                                .mapToLong(Reach::untilMillis)
+                                .max()
+                                .ifPresent(millis -> lacks(shelf, reachBefore, millis));
                     } else {
                         lacks(shelf, reachBefore, manifest.madeMillis());
                     }
@@ -196,15 +241,18 @@ public final class Verification {
         Intact.readPack(shelf, at, step, part, bytes, listener::onRead);
     }
 
-    /** @param untilMillis no later time needs those entries. It may have expired since this verification began */
     private void lacks(BucketShelf shelf, long reach, long untilMillis) {
+        lacks(shelf, "pack with index " + (reach + 1), untilMillis);
+    }
+
+    /** @param untilMillis no later time needs that object. It may have expired since this verification began */
+    private void lacks(BucketShelf shelf, String object, long untilMillis) {
         if (Folder.read(folder.bucket(), folder.id(), fault -> {})
                 .filter(now -> untilMillis < keptFromMillis(now, 0))
                 .isPresent()) {
             return;
         }
-        listener.onFault(new BucketException(
-                ArchiveTrouble.Kind.MISSING, shelf.keyOf(""), "has no pack with index " + (reach + 1), null));
+        listener.onFault(new BucketException(ArchiveTrouble.Kind.MISSING, shelf.keyOf(""), "has no " + object, null));
     }
 
     /**

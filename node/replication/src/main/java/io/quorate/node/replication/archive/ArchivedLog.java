@@ -96,6 +96,18 @@ public final class ArchivedLog {
                 items.stream().filter(item -> !names.contains(item.name())).toList());
     }
 
+    /** Leaves out the manifests and the entries that a log which ends at this index cannot use. */
+    ArchivedLog upTo(long index) {
+        return new ArchivedLog(
+                shelf,
+                items.stream()
+                        .filter(item -> (item.isManifest()
+                                        ? item.at().lastIndex()
+                                        : item.at().firstIndex())
+                                <= index)
+                        .toList());
+    }
+
     ArchivedLog with(Item written) {
         return new ArchivedLog(
                 shelf,

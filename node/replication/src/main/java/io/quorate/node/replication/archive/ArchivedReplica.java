@@ -23,14 +23,25 @@ public interface ArchivedReplica {
 
     /**
      * A group that no node leads any more, and that a restore to an earlier time needs: one of a deleted topic, or of a former folder.
-     * The history that a break has ended counts as such a group too.
+     * The history that a break or a gap has ended counts as such a group too.
      *
      * @param label names its owner in a sentence, unless that partition still exists
      * @param end as the last receipt with this group has it
      * @param fromMillis earlier times have expired in its folder, whatever this cluster keeps
      * @param untilMillis later times do not need it
      */
-    record UnledGroup(String label, BucketShelf shelf, ArchivedEnd end, long fromMillis, long untilMillis) {}
+    record UnledGroup(
+            String label, BucketShelf shelf, ArchivedEnd end, long fromMillis, long untilMillis, Ending ending) {}
+
+    /** Tells what the times of an {@link UnledGroup} need. */
+    enum Ending {
+        /** All that its folder has. */
+        FOLDER,
+        /** The objects that lead up to its end. A break or a gap follows. */
+        RECEIPT,
+        /** A receipt next to a break or a gap, which is missing or damaged. Its end is that of the next receipt. */
+        LOST_RECEIPT
+    }
 
     Replica replica();
 

@@ -12,7 +12,9 @@ import java.util.function.Supplier;
 
 /**
  * Finds a loss that looks like a gap. A new leader cannot tell from its folder whether entries were never archived, or were lost
- * there. The last receipt before the gap tells, because an intact folder leads up to each receipt that is kept. Event loop only.
+ * there. The last receipt before the gap tells, because an intact folder leads up to each receipt that is kept.
+ *
+ * <p>The {@link UnledCheck} reads those objects too, but learns of the gap only from the next receipt. Event loop only.
  */
 final class GapCheck {
     private final Archive node;

@@ -4,6 +4,7 @@ package io.quorate.node.replication.archive;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveFault;
 import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.replication.archive.ArchivedReplica.Ending;
 import io.quorate.node.replication.archive.ArchivedReplica.UnledGroup;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
@@ -92,7 +93,8 @@ final class UnledCheck {
     }
 
     private String labelOf(UnledGroup group) {
-        return source.nameOf(group.end().getGroupId())
+        long groupId = group.end().getGroupId();
+        return (groupId == GroupName.METADATA.groupId() ? Optional.of(GroupName.METADATA) : source.nameOf(groupId))
                 .filter(name -> group.shelf().folder() == leader.shelf().folder())
                 .map(GroupName::label)
                 .orElse(group.label());
@@ -126,18 +128,25 @@ final class UnledCheck {
                     () -> ArchivedLog.list(group.shelf())
                             .inHistoryOf(group.end().getTerm()),
                     log -> {
-                        // The last leader of a deleted group may still have deleted objects during the list.
+                        // The group's last leader may have deleted objects during the list.
                         long fromMillis = Math.max(group.fromMillis(), node.keptFromMillis());
                         if (fromMillis >= group.untilMillis()) {
+                            next();
+                        } else if (group.ending() == Ending.LOST_RECEIPT) {
+                            note(
+                                    group,
+                                    new BucketShelf(
+                                                            group.shelf().bucket(),
+                                                            group.shelf().folder(),
+                                                            BucketShelf.RECEIPTS)
+                                                    .keyOf("")
+                                            + " lacks the receipt whose name ends with " + (group.untilMillis() - 1));
                             next();
                         } else {
                             CheckCursor.Span due = spanOf(group);
                             errand.callOrElse(
                                     () -> new Comparison(
-                                            log,
-                                            group.end().getIndex(),
-                                            fromMillis,
-                                            (shelf, object) -> isDue(due, shelf, object)),
+                                            log, group, fromMillis, (shelf, object) -> isDue(due, shelf, object)),
                                     comparison -> read(group, comparison),
                                     fault -> postpone(group, fault));
                         }
@@ -155,8 +164,7 @@ final class UnledCheck {
             failure = Optional.of(fault);
             postponed.put(folder, spanOf(group).fromMillis());
             oldSuspects.stream().filter(key -> key.startsWith(folder)).forEach(suspects::add);
-            Optional.ofNullable(faults.get(labelOf(group)))
-                    .ifPresent(known -> found.putIfAbsent(labelOf(group), known));
+            Optional.ofNullable(faults.get(labelOf(group))).ifPresent(known -> keepLater(labelOf(group), known));
             next();
         }
 
@@ -181,19 +189,25 @@ final class UnledCheck {
             errand.call(comparison::flaws, flaws -> {
                 comparison.suspects().forEach(name -> suspects.add(group.shelf().keyOf(name)));
                 if (!flaws.isEmpty()) {
-                    ArchiveFault fault = new ArchiveFault(
-                            ArchiveFault.Harm.HISTORY,
-                            labelOf(group),
-                            ArchiveFault.NO_RECORDS,
-                            FolderCheck.causeOf(group.shelf(), flaws),
-                            group.untilMillis());
-                    found.merge(
-                            labelOf(group),
-                            fault,
-                            (one, other) -> one.beforeMillis() >= other.beforeMillis() ? one : other);
+                    note(group, FolderCheck.causeOf(group.shelf(), flaws));
                 }
                 next();
             });
+        }
+
+        private void note(UnledGroup group, String cause) {
+            keepLater(
+                    labelOf(group),
+                    new ArchiveFault(
+                            ArchiveFault.Harm.HISTORY,
+                            labelOf(group),
+                            ArchiveFault.NO_RECORDS,
+                            cause,
+                            group.untilMillis()));
+        }
+
+        private void keepLater(String label, ArchiveFault fault) {
+            found.merge(label, fault, (one, other) -> one.beforeMillis() >= other.beforeMillis() ? one : other);
         }
 
         private void finish() {
@@ -220,7 +234,9 @@ final class UnledCheck {
 
         private final List<ArchivedObject> namedByOldest;
 
-        Comparison(ArchivedLog log, long endIndex, long fromMillis, BiPredicate<BucketShelf, ArchivedObject> isDue) {
+        Comparison(ArchivedLog all, UnledGroup group, long fromMillis, BiPredicate<BucketShelf, ArchivedObject> isDue) {
+            long endIndex = group.end().getIndex();
+            ArchivedLog log = group.ending() == Ending.RECEIPT ? all.upTo(endIndex) : all;
             BucketShelf shelf = log.shelf();
             Function<String, Optional<ArchiveManifest>> get =
                     name -> ObjectReading.unlessLost(() -> ArchiveManifest.get(shelf, name));
@@ -231,7 +247,7 @@ final class UnledCheck {
                     .orElse(ArchiveManifest.NONE);
             Optional<String> oldest = newest.startFor(fromMillis).map(ArchiveManifest.Ancestor::name);
             inventory = new Inventory(
-                    log,
+                    all,
                     log,
                     newest,
                     endIndex,

@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.archive.receipts.Receipt;
@@ -33,17 +36,26 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each row of the table draws one object. {@code -Daged.all=true} loses and damages each in turn. */
 @Tag("tables")
 @DisplayName("In an archive with expired times and trims,")
 class AgedBucketTableTest {
     private static final long KEEP_MILLIS = 36_000;
+
+    enum Past {
+        WHOLE,
+        BREAK,
+        GAP
+    }
 
     private CheckedBucket checked;
     private VirtualCluster cluster;
@@ -54,8 +66,8 @@ class AgedBucketTableTest {
     }
 
     /** The kept times begin at a manifest that has expired long ago. */
-    private void age(Topic topic, boolean hasBreak) {
-        create(topic, hasBreak ? 3 : 1);
+    private void age(Topic topic, Past past) {
+        create(topic, past == Past.BREAK ? 3 : 1);
         checked.write(70);
         trim(40);
         cluster.run(KEEP_MILLIS + 12_000);
@@ -63,9 +75,49 @@ class AgedBucketTableTest {
         checked.archived.awaitReceipt();
         checked.write(45);
         trim(70);
-        if (hasBreak) {
+        if (past == Past.BREAK) {
             breakLog();
+        } else if (past == Past.GAP) {
+            leaveGap();
         }
+    }
+
+    /** A low disk gives up trimmed records while the bucket is away. */
+    private void leaveGap() {
+        long wholeSinceMillis = checked.log().newestManifest().wholeSinceMillis();
+        long endOffset = restoredEnd(folder(), folder().untilMillis()).orElseThrow();
+        checked.bucket.trouble = ArchiveTrouble.Kind.ABSENT;
+        checked.write(70);
+        cluster.trim(CheckedBucket.TABLE, endOffset + 65).value();
+        cluster.node(1).disk().leaveFree(VirtualCluster.DISK.lowFreeBytes() / 2);
+        cluster.run(5_000);
+        cluster.node(1).disk().leaveFree(100 * VirtualCluster.DISK.lowFreeBytes());
+        checked.bucket.trouble = null;
+        checked.archived.awaitReceipt();
+        assertTrue(checked.log().newestManifest().wholeSinceMillis() > wholeSinceMillis);
+    }
+
+    /** The keys of the receipts on both sides of each break and gap. */
+    private List<String> receiptsAtEdges() {
+        BucketShelf shelf = Receipt.shelfOf(checked.bucket, folder().id());
+        List<Receipt> all = folder().receipts();
+        List<String> keys = new ArrayList<>();
+        for (int place = 1; place < all.size(); place++) {
+            ArchivedEnd older = endIn(all.get(place - 1).get(shelf));
+            ArchivedEnd newer = endIn(all.get(place).get(shelf));
+            if (Breaks.lieBetween(older.getTerm(), newer.getTerm())
+                    || checked.log().reachFrom(older.getIndex()) < newer.getIndex()) {
+                all.subList(place - 1, place + 1).forEach(receipt -> keys.add(shelf.keyOf(receipt.name())));
+            }
+        }
+        return keys;
+    }
+
+    private ArchivedEnd endIn(ArchiveReceipt receipt) {
+        return receipt.getEndsList().stream()
+                .filter(end -> end.getGroupId() == checked.topic.groupId)
+                .findFirst()
+                .orElse(ArchivedEnd.getDefaultInstance());
     }
 
     private void trim(long offset) {
@@ -108,7 +160,7 @@ class AgedBucketTableTest {
     @Test
     @DisplayName("the loss of the manifest at which the kept times begin is named until they have expired")
     void expiredManifest() {
-        age(Topic.PLAIN, false);
+        age(Topic.PLAIN, Past.WHOLE);
 
         assertNotEquals(List.of(), timesLostWith(oldestManifest(), true));
 
@@ -119,7 +171,7 @@ class AgedBucketTableTest {
     @Test
     @DisplayName("damage from before a break is named until its times have expired")
     void beforeBreak() {
-        age(Topic.PLAIN, true);
+        age(Topic.PLAIN, Past.BREAK);
         ArchivedLog old = checked.log().inHistoryOf(1);
         String tail = old.packsByFirstIndex(old.highestIndex() - 1).get(0).name();
 
@@ -145,7 +197,7 @@ class AgedBucketTableTest {
     @Test
     @DisplayName("the history before a break expires without an alarm, even during a verification")
     void expiryOfBreak() {
-        age(Topic.PLAIN, true);
+        age(Topic.PLAIN, Past.BREAK);
         int[] receiptsLeft = {folder().receipts().size()};
 
         List<String> faults = checked.archived.faults(() -> {
@@ -165,25 +217,85 @@ class AgedBucketTableTest {
     @Test
     @DisplayName("the packs that a tiered topic still reads from before a break are not taken for missing")
     void tieredAfterBreak() {
-        age(Topic.TIERED, true);
+        age(Topic.TIERED, Past.BREAK);
         assertSilent();
         checked.runOnePass();
         assertSilent();
     }
 
-    @ParameterizedTest(name = "{0} topic, with a break: {1}")
-    @CsvSource({"PLAIN,false", "PLAIN,true", "COMPACTED,false", "COMPACTED,true", "TIERED,false", "TIERED,true"})
+    @ParameterizedTest(name = "missing: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("the last pack before the first of two gaps is named until its times have expired,")
+    void beforeGaps(boolean isMissing) {
+        age(Topic.PLAIN, Past.WHOLE);
+        ArchivedLog old = checked.log();
+        String tail = old.packsByFirstIndex(old.highestIndex() - 1).get(0).name();
+        leaveGap();
+        leaveGap();
+
+        assertNotEquals(List.of(), timesLostWith(old.shelf().keyOf(tail), isMissing));
+
+        cluster.run(KEEP_MILLIS);
+        assertSilent();
+    }
+
+    @ParameterizedTest(name = "{0} topic")
+    @EnumSource(names = {"PLAIN", "TIERED"})
+    @DisplayName("the times before a gap expire without an alarm:")
+    void expiryOfGap(Topic topic) {
+        age(topic, Past.GAP);
+        for (long millis = 0; millis < KEEP_MILLIS + 12_000; millis += 1_000) {
+            cluster.run(1_000);
+            assertSilent();
+        }
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource(names = {"BREAK", "GAP"})
+    @DisplayName("the time of a missing receipt is refused and named, if that was the last before a")
+    void lastReceipt(Past past) {
+        create(Topic.PLAIN, past == Past.BREAK ? 3 : 1);
+        checked.write(10);
+        checked.settle();
+        checked.archived.awaitReceipt();
+        if (past == Past.BREAK) {
+            breakLog();
+        } else {
+            leaveGap();
+        }
+
+        List<Long> lost = timesLostWith(receiptsAtEdges().get(0), true);
+
+        assertEquals(1, lost.size());
+        RestorePoint accepted = RestorePoint.ofTopic(folder(), CheckedBucket.TABLE.topic(), lost.get(0), true);
+        assertEquals(1, Holdings.of(accepted, Long.MAX_VALUE).losses().size());
+        cluster.run(KEEP_MILLIS);
+        assertSilent();
+    }
+
+    @ParameterizedTest(name = "{0} topic, {1}")
+    @CsvSource({
+        "PLAIN,WHOLE",
+        "PLAIN,BREAK",
+        "PLAIN,GAP",
+        "COMPACTED,WHOLE",
+        "COMPACTED,BREAK",
+        "COMPACTED,GAP",
+        "TIERED,WHOLE",
+        "TIERED,BREAK",
+        "TIERED,GAP"
+    })
     @DisplayName("each kept time restores without any one object, or both the status and a verification name it:")
-    void table(Topic topic, boolean hasBreak) {
-        age(topic, hasBreak);
+    void table(Topic topic, Past past) {
+        age(topic, past);
         int cases = 2 * keys().size();
         if (Boolean.getBoolean("aged.all")) {
             assertAll(IntStream.range(0, cases).mapToObj(each -> () -> {
-                age(topic, hasBreak);
+                age(topic, past);
                 tryCase(each);
             }));
         } else {
-            tryCase(new Prng(ClusterSeed.of((topic + " " + hasBreak).hashCode())).nextInt(cases));
+            tryCase(new Prng(ClusterSeed.of((topic + " " + past).hashCode())).nextInt(cases));
         }
     }
 
@@ -199,6 +311,7 @@ class AgedBucketTableTest {
             List<String> all = keysOf(shelf);
             keys.addAll(List.of(all.get(0), all.get(all.size() / 2), all.get(all.size() - 1)));
         }
+        keys.addAll(receiptsAtEdges());
         return keys;
     }
 
@@ -209,7 +322,7 @@ class AgedBucketTableTest {
     /** Spoils an object, and demands that each time which then fails is named. */
     private List<Long> timesLostWith(String key, boolean isMissing) {
         assertSilent();
-        Map<Long, Optional<Long>> before = restoredEnds();
+        Map<Long, Optional<Long>> before = restoredEnds(Set.of());
         assertFalse(before.containsValue(Optional.<Long>empty()), before::toString);
         if (isMissing) {
             checked.bucket.objects.remove(key);
@@ -221,7 +334,7 @@ class AgedBucketTableTest {
 
         String what = key + (isMissing ? " is missing" : " is damaged");
         List<Long> lost = new ArrayList<>();
-        restoredEnds().forEach((millis, end) -> {
+        restoredEnds(before.keySet()).forEach((millis, end) -> {
             if (end.isPresent()) {
                 assertEquals(before.getOrDefault(millis, end), end, what);
             } else {
@@ -245,12 +358,12 @@ class AgedBucketTableTest {
         return Folder.list(checked.bucket).get(0);
     }
 
-    /** By the time of each kept receipt: the partition's next offset, or empty if the restore is not whole. */
-    private Map<Long, Optional<Long>> restoredEnds() {
+    /** By the time of each kept receipt, even a lost one: the partition's next offset, or empty if the restore is not whole. */
+    private Map<Long, Optional<Long>> restoredEnds(Set<Long> formerTimes) {
         Folder folder = folder();
         Map<Long, Optional<Long>> ends = new TreeMap<>();
-        folder.receipts().stream()
-                .map(Receipt::untilMillis)
+        Stream.concat(formerTimes.stream(), folder.receipts().stream().map(Receipt::untilMillis))
+                .distinct()
                 .filter(millis -> millis > cluster.currentTimeMillis() - KEEP_MILLIS + Receipt.SKEW_MILLIS)
                 .forEach(millis -> ends.put(millis, restoredEnd(folder, millis)));
         return ends;
