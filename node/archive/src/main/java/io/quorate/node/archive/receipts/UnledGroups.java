@@ -5,6 +5,8 @@ import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.replication.archive.ArchiveManifest;
+import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.archive.ArchivedReplica.Ending;
 import io.quorate.node.replication.archive.ArchivedReplica.Receipted;
 import io.quorate.node.replication.archive.ArchivedReplica.UnledGroup;
@@ -18,6 +20,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /** Finds in the receipts of a folder the groups and the histories that have ended, without reading each receipt. Blocks. */
 public final class UnledGroups {
@@ -117,7 +120,7 @@ public final class UnledGroups {
             if (hasEnded) {
                 last.content()
                         .getEndsList()
-                        .forEach(end -> add(end, last.content().getUntilMs(), Ending.FOLDER));
+                        .forEach(end -> add(last, end, last.content().getUntilMs(), Ending.FOLDER));
             }
         });
         return found;
@@ -153,10 +156,10 @@ public final class UnledGroups {
         for (ArchivedEnd end : older.content().getEndsList()) {
             ArchivedEnd later = left.get(end.getGroupId());
             if (later == null) {
-                add(end, newer.content().getUntilMs(), Ending.FOLDER);
+                add(older, end, newer.content().getUntilMs(), Ending.FOLDER);
             } else if (end.getIndex() > 0 && isInterrupted.test(later)) {
                 // A restore to any later time takes the history that the newer receipt names.
-                add(end, nextMillis, Ending.RECEIPT);
+                add(older, end, nextMillis, Ending.RECEIPT);
             }
         }
         long previousMillis = newer.content().getPreviousUntilMs();
@@ -164,10 +167,24 @@ public final class UnledGroups {
         if (Receipt.hadPreviousFor(newer.content(), nextMillis)
                 && receipts.subList(0, older.place()).stream()
                         .noneMatch(each -> each.untilMillis() == previousMillis)) {
-            left.values().stream()
+            Stream<ArchivedEnd> deleted = endsOf(older).keySet().stream()
+                    .filter(groupId -> !left.containsKey(groupId))
+                    .map(this::endInFolder);
+            Stream.concat(left.values().stream(), deleted)
                     .filter(isInterrupted)
-                    .forEach(end -> add(end, previousMillis + 1, Ending.LOST_RECEIPT));
+                    .forEach(end -> add(newer, end, previousMillis + 1, Ending.LOST_RECEIPT));
         }
+    }
+
+    private ArchivedEnd endInFolder(long groupId) {
+        ArchivedLog log = ArchivedLog.list(new BucketShelf(shelf.bucket(), shelf.folder(), groupId));
+        return ArchivedEnd.newBuilder()
+                .setGroupId(groupId)
+                .setTerm(log.lastGeneration())
+                .setWholeSinceMs(ObjectReading.unlessLost(log::newestManifest)
+                        .orElse(ArchiveManifest.NONE)
+                        .wholeSinceMillis())
+                .build();
     }
 
     /** Tells the later ends that a break or a gap may separate from this receipt. A group that has begun since may have had one too. */
@@ -189,11 +206,12 @@ public final class UnledGroups {
         return ends;
     }
 
-    private void add(ArchivedEnd end, long untilMillis, Ending ending) {
+    private void add(Read receipt, ArchivedEnd end, long untilMillis, Ending ending) {
         found.add(new UnledGroup(
                 label,
                 new BucketShelf(shelf.bucket(), shelf.folder(), end.getGroupId()),
                 end,
+                receipt.content().getUntilMs(),
                 fromMillis,
                 untilMillis,
                 ending));

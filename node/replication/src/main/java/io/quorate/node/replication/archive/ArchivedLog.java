@@ -161,9 +161,12 @@ public final class ArchivedLog {
 
     /** Leaves out the objects of all histories but the last. */
     public ArchivedLog inLastHistory() {
-        return items.isEmpty()
-                ? this
-                : inHistoryOf(items.get(items.size() - 1).at().step().generation());
+        return inHistoryOf(lastGeneration());
+    }
+
+    /** 0 if there is no object. */
+    public long lastGeneration() {
+        return items.isEmpty() ? 0 : items.get(items.size() - 1).at().step().generation();
     }
 
     /** About the highest manifest that was made by this time. The times come from several clocks, so it is a place to begin reading. */

@@ -27,11 +27,24 @@ public interface ArchivedReplica {
      *
      * @param label names its owner in a sentence, unless that partition still exists
      * @param end as the last receipt with this group has it
+     * @param endMillis the time of that receipt
      * @param fromMillis earlier times have expired in its folder, whatever this cluster keeps
      * @param untilMillis later times do not need it
      */
     record UnledGroup(
-            String label, BucketShelf shelf, ArchivedEnd end, long fromMillis, long untilMillis, Ending ending) {}
+            String label,
+            BucketShelf shelf,
+            ArchivedEnd end,
+            long endMillis,
+            long fromMillis,
+            long untilMillis,
+            Ending ending) {
+        /** Only the times up to its last receipt. */
+        UnledGroup upToReceipt() {
+            return new UnledGroup(
+                    label, shelf, end, endMillis, fromMillis, Math.min(untilMillis, endMillis + 1), Ending.RECEIPT);
+        }
+    }
 
     /** Tells what the times of an {@link UnledGroup} need. */
     enum Ending {

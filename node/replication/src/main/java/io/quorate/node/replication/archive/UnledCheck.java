@@ -11,8 +11,9 @@ import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.GroupName;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -101,7 +102,7 @@ final class UnledCheck {
     }
 
     private final class Round {
-        private final Iterator<UnledGroup> groups;
+        private final Deque<UnledGroup> groups;
         private final CheckCursor.Span span = cursor.due();
         private final Set<String> oldSuspects = new TreeSet<>(cursor.suspects());
         private final Set<String> suspects = new LinkedHashSet<>();
@@ -110,11 +111,11 @@ final class UnledCheck {
         private Optional<StorageException> failure = Optional.empty();
 
         Round(List<UnledGroup> all) {
-            groups = all.iterator();
+            groups = new ArrayDeque<>(all);
         }
 
         void next() {
-            if (!groups.hasNext()) {
+            if (groups.isEmpty()) {
                 // A deposed leader may have taken the deletions of its successor for losses.
                 if (found.isEmpty()) {
                     finish();
@@ -123,7 +124,7 @@ final class UnledCheck {
                 }
                 return;
             }
-            UnledGroup group = groups.next();
+            UnledGroup group = groups.pop();
             errand.call(
                     () -> ArchivedLog.list(group.shelf())
                             .inHistoryOf(group.end().getTerm()),
@@ -191,6 +192,9 @@ final class UnledCheck {
                 if (!flaws.isEmpty()) {
                     note(group, FolderCheck.causeOf(group.shelf(), flaws));
                 }
+                if (comparison.hasGapAfterReceipt) {
+                    groups.push(group.upToReceipt());
+                }
                 next();
             });
         }
@@ -225,6 +229,9 @@ final class UnledCheck {
 
     /** Compares the list of one group with its newest and its oldest kept manifest. The others are read when they are due. Blocks. */
     private static final class Comparison {
+        /** The newest manifest does not lead back across a gap, and no receipt has told of this one. */
+        final boolean hasGapAfterReceipt;
+
         final ObjectReading reading;
         final List<ArchivedObject> skipped = new ArrayList<>();
         private final Inventory inventory;
@@ -245,6 +252,8 @@ final class UnledCheck {
                     .flatMap(Optional::stream)
                     .findFirst()
                     .orElse(ArchiveManifest.NONE);
+            hasGapAfterReceipt =
+                    group.ending() == Ending.FOLDER && endIndex > 0 && newest.wholeSinceMillis() > group.endMillis();
             Optional<String> oldest = newest.startFor(fromMillis).map(ArchiveManifest.Ancestor::name);
             inventory = new Inventory(
                     all,

@@ -84,6 +84,10 @@ class AgedBucketTableTest {
 
     /** A low disk gives up trimmed records while the bucket is away. */
     private void leaveGap() {
+        leaveGap(() -> {});
+    }
+
+    private void leaveGap(Runnable beforeReceipt) {
         long wholeSinceMillis = checked.log().newestManifest().wholeSinceMillis();
         long endOffset = restoredEnd(folder(), folder().untilMillis()).orElseThrow();
         checked.bucket.trouble = ArchiveTrouble.Kind.ABSENT;
@@ -93,6 +97,7 @@ class AgedBucketTableTest {
         cluster.run(5_000);
         cluster.node(1).disk().leaveFree(100 * VirtualCluster.DISK.lowFreeBytes());
         checked.bucket.trouble = null;
+        beforeReceipt.run();
         checked.archived.awaitReceipt();
         assertTrue(checked.log().newestManifest().wholeSinceMillis() > wholeSinceMillis);
     }
@@ -128,6 +133,10 @@ class AgedBucketTableTest {
 
     /** Two replicas lose the end of their logs, and the third lags. */
     private void breakLog() {
+        breakLog(() -> {});
+    }
+
+    private void breakLog(Runnable beforeReceipt) {
         long generation = lastGeneration();
         cluster.node(3).kill();
         checked.write(2);
@@ -144,12 +153,13 @@ class AgedBucketTableTest {
         cluster.node(1).api().acceptLoss(CheckedBucket.TABLE, Set.of(), accepted::take);
         cluster.await("an answer", accepted::isThere);
         accepted.value();
+        beforeReceipt.run();
         checked.archived.awaitReceipt();
         assertTrue(Breaks.lieBetween(generation, lastGeneration()));
     }
 
     private long lastGeneration() {
-        return checked.log().inLastHistory().items().get(0).at().step().generation();
+        return checked.log().lastGeneration();
     }
 
     private String oldestManifest() {
@@ -269,6 +279,45 @@ class AgedBucketTableTest {
         assertEquals(1, lost.size());
         RestorePoint accepted = RestorePoint.ofTopic(folder(), CheckedBucket.TABLE.topic(), lost.get(0), true);
         assertEquals(1, Holdings.of(accepted, Long.MAX_VALUE).losses().size());
+        cluster.run(KEEP_MILLIS);
+        assertSilent();
+    }
+
+    @ParameterizedTest(name = "{0}, and the last {1} is missing")
+    @CsvSource({"GAP,pack", "GAP,receipt", "BREAK,pack", "BREAK,receipt"})
+    @DisplayName("the earlier times of a topic are checked, even if its deletion leaves no receipt after a")
+    void deletedAtOnce(Past past, String object) {
+        create(Topic.PLAIN, past == Past.BREAK ? 3 : 1);
+        checked.write(10);
+        checked.settle();
+        checked.archived.awaitReceipt();
+        ArchivedLog old = checked.log();
+        String pack = old.shelf()
+                .keyOf(old.packsByFirstIndex(old.highestIndex() - 1).get(0).name());
+        BucketShelf shelf = Receipt.shelfOf(checked.bucket, folder().id());
+        Runnable delete = () -> {
+            checked.bucket.failing = key -> key.startsWith(shelf.keyOf(""));
+            checked.topic.await(
+                    "the archive goes on",
+                    () -> Breaks.lieBetween(0, lastGeneration())
+                            || checked.log().newestManifest().wholeSinceMillis() > 0);
+            cluster.delete(CheckedBucket.TABLE.topic()).value();
+            checked.bucket.failing = key -> false;
+        };
+        if (past == Past.BREAK) {
+            breakLog(delete);
+        } else {
+            leaveGap(delete);
+        }
+        Receipt last = folder().receipts().stream()
+                .filter(receipt -> endIn(receipt.get(shelf)).getIndex() > 0)
+                .reduce((older, newer) -> newer)
+                .orElseThrow();
+        assertEquals(0, endIn(last.get(shelf)).getWholeSinceMs());
+        assertFalse(Breaks.lieBetween(0, endIn(last.get(shelf)).getTerm()));
+
+        assertNotEquals(List.of(), timesLostWith(object.equals("pack") ? pack : shelf.keyOf(last.name()), true));
+
         cluster.run(KEEP_MILLIS);
         assertSilent();
     }
