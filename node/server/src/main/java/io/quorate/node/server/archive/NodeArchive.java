@@ -4,6 +4,7 @@ package io.quorate.node.server.archive;
 import io.quorate.node.config.ArchiveConfig;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.Bucket;
+import io.quorate.node.replication.bucket.ReadOnlyBucket;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -24,7 +25,8 @@ public final class NodeArchive implements AutoCloseable {
         this.uploads = pool(threadPrefix + "archive", ArchiveSetup.UPLOAD_THREADS);
         this.reads = pool(threadPrefix + "cold", ArchiveSetup.READ_THREADS);
         this.setup = new ArchiveSetup(
-                new LargeCopies(bucket),
+                // The compactor knows a rehearsal by this type.
+                bucket instanceof ReadOnlyBucket ? bucket : new LargeCopies(bucket),
                 reporting(uploads, onUncaught),
                 reporting(reads, onUncaught),
                 config.interval().toMillis(),
