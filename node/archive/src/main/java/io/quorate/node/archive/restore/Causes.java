@@ -3,11 +3,8 @@ package io.quorate.node.archive.restore;
 
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.OpenTransaction;
-import io.quorate.node.archive.receipts.Receipt;
 import io.quorate.node.cluster.coordinator.CoordinatorRuntime;
-import io.quorate.node.time.ClusterClock;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -85,36 +82,8 @@ final class Causes {
         participants().stream()
                 .filter(participant -> participant.cut.mayHideEffects() && !participant.cut.mayEndEarly())
                 .forEach(this::keepHiddenCommits);
-        keepAllCauses(false);
-    }
-
-    /**
-     * Adds the entries of the last receipt that are stamped after its time only because the clocks were set back. The cuts stay if that
-     * could tear a transaction.
-     *
-     * @param isKnown whether an earlier receipt has a later time. Otherwise only stamps that no right clock gives are evidence
-     */
-    void keepBeforeSetBack(List<LogCut> cuts, boolean isKnown) {
-        long marginMillis = isKnown ? Receipt.SKEW_MILLIS : ClusterClock.DIFFERENCE_MILLIS;
-        boolean hasLead = cuts.stream().anyMatch(cut -> cut.leadMillis() > marginMillis);
-        if (!(isKnown || hasLead) || cuts.stream().anyMatch(cut -> cut.mayEndEarly() || !cut.hasReadAllVouched())) {
-            return;
-        }
-        Map<LogCut, Long> before = new LinkedHashMap<>();
-        cuts.forEach(cut -> before.put(cut, cut.index()));
-        if (hasLead) {
-            cuts.forEach(cut -> cut.keep(cut.setBackIndex()));
-        }
-        try {
-            keepAllCauses(true);
-        } catch (Lacking lacking) {
-            before.forEach(LogCut::moveBackTo);
-        }
-    }
-
-    private void keepAllCauses(boolean wasSetBack) {
         for (boolean hasMoved = true; hasMoved; ) {
-            hasMoved = keepCauses(wasSetBack);
+            hasMoved = keepCauses();
         }
     }
 
@@ -149,7 +118,7 @@ final class Causes {
         }
     }
 
-    private boolean keepCauses(boolean wasSetBack) {
+    private boolean keepCauses() {
         boolean hasMoved = false;
         for (Parts participant : participants()) {
             for (Parts.Part part : participant.all()) {
@@ -161,7 +130,7 @@ final class Causes {
                 Parts.OfPartition read = partitions.get(input.groupId());
                 // A client may commit any offset, also one that its partition reaches only later. That is no cause.
                 if (read != null && input.index() <= group.cut.index()) {
-                    hasMoved |= read.cut.keep((wasSetBack ? read.vouched : read.near).of(input.offset()));
+                    hasMoved |= read.cut.keep(read.stableIndexes.getOrDefault(input.offset(), 0L));
                 }
             }
         }

@@ -18,7 +18,6 @@ import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.EntryId;
-import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import java.time.Instant;
@@ -87,11 +86,8 @@ final class LogCut {
     /** The latest stamp of a wrong clock within the receipt's entries. The causes after those are near it. */
     private long wrongMillis;
 
-    /** How far the stamps of the entries that only the last receipt names lie after its writing. */
-    private long leadMillis;
-
-    /** The cut if the clocks were set back before the last receipt. */
-    private long setBackIndex;
+    /** The last batch that is stamped after the last receipt was written, as it is if the clocks were set back meanwhile. */
+    private long futureIndex;
 
     private boolean isAhead;
     private boolean hasMore;
@@ -156,9 +152,9 @@ final class LogCut {
         return mayHideEffects;
     }
 
-    /** Whether the archive has entries that the receipt does not name. */
+    /** Whether the archive has entries that the receipt does not name, or records that only a wrong stamp keeps out. */
     boolean hasMore() {
-        return hasMore;
+        return hasMore || futureIndex > index;
     }
 
     /**
@@ -176,28 +172,6 @@ final class LogCut {
         boolean moves = entryIndex > index;
         index = Math.max(index, entryIndex);
         return moves;
-    }
-
-    /** Takes back the calls of {@link #keep} since the cut was at this index. */
-    void moveBackTo(long formerIndex) {
-        index = formerIndex;
-    }
-
-    long leadMillis() {
-        return leadMillis;
-    }
-
-    long setBackIndex() {
-        return setBackIndex;
-    }
-
-    /** The index of the last entry that the receipt names; 0 if it names none. */
-    long vouchedIndex() {
-        return vouched.map(ArchivedEnd::getIndex).orElse(0L);
-    }
-
-    boolean hasReadAllVouched() {
-        return visited.index() >= vouchedIndex();
     }
 
     /** @param reader empty if only the time counts */
@@ -332,7 +306,7 @@ final class LogCut {
     private ArchiveManifest manifestNear(ArchivedLog log) {
         ArchiveManifest near = log.manifestNear(atMillis);
         long lastIndex = near.base().lastEntry().index();
-        long endIndex = vouchedIndex();
+        long endIndex = vouched.map(ArchivedEnd::getIndex).orElse(0L);
         if (lastIndex == 0 && atMillis == folder.untilMillis() && log.reachFrom(0) < endIndex) {
             return manifestFromFuture(log, endIndex);
         }
@@ -364,7 +338,7 @@ final class LogCut {
     }
 
     private boolean visit(LogEntry entry, Optional<Reader> reader) {
-        boolean isVouched = entry.index() <= vouchedIndex();
+        boolean isVouched = entry.index() <= vouched.map(ArchivedEnd::getIndex).orElse(0L);
         if (vouched.filter(end -> end.getIndex() == entry.index() && end.getTerm() != entry.term())
                 .isPresent()) {
             throw new BucketException(
@@ -385,8 +359,9 @@ final class LogCut {
         if (entry.timestampMillis() > 0 && !isLater) {
             keep(entry.index());
         }
-        if (isVouched && atMillis == folder.untilMillis()) {
-            noteSetBack(entry);
+        if (entry.nextOffset() > entry.baseOffset()
+                && entry.timestampMillis() > folder.last().getWrittenMs()) {
+            futureIndex = entry.index();
         }
         isAhead |= entry.index() > index && isLater;
         if (!isAhead) {
@@ -400,19 +375,6 @@ final class LogCut {
         return entry.index() < index
                 || stampMillis - Math.max(atMillis, wrongMillis)
                         <= (isVouched ? ClusterClock.FUTURE_MILLIS : NEAR_MILLIS);
-    }
-
-    /**
-     * An entry that is stamped after its receipt was written came before the clocks were set back, so its causes are archived. Any
-     * other may have come during the round. That matters only for a command, because records have no causes.
-     */
-    private void noteSetBack(LogEntry entry) {
-        long lead = entry.timestampMillis() - Math.max(folder.last().getWrittenMs(), atMillis + Receipt.SKEW_MILLIS);
-        leadMillis = isEarlier(entry.id()) ? leadMillis : Math.max(leadMillis, lead);
-        boolean isNext = entry.index() == Math.max(index, setBackIndex) + 1;
-        if (lead > Receipt.SKEW_MILLIS || (isNext && entry.type() != EntryType.COMMAND)) {
-            setBackIndex = entry.index();
-        }
     }
 
     private void noteMemory(Optional<Reader> reader) {

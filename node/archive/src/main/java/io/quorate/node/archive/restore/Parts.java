@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Notes at which entries one participant has the parts and the ends of the transactions that are near its cut. */
@@ -97,26 +96,24 @@ abstract class Parts implements LogCut.Reader {
 
         private PartitionReplay replay;
 
-        /** Among the entries whose stamps allow them to be causes. */
-        final StableIndexes near;
+        /** The offsets that consumers have staged, and that the stable offset has not reached yet. */
+        private final NavigableSet<Long> awaited;
 
-        /** Among all entries of the receipt, for when the stamps do not tell. */
-        final StableIndexes vouched;
+        /** By staged offset: the first entry after which all records before it are decided, or else are there. */
+        final Map<Long, Long> stableIndexes = new TreeMap<>();
 
         OfPartition(LogCut cut, NavigableSet<Long> stagedOffsets) {
             super(cut);
             this.replay = new PartitionReplay(cut.name());
-            this.near = new StableIndexes(stagedOffsets);
-            this.vouched = new StableIndexes(stagedOffsets);
+            this.awaited = stagedOffsets;
         }
 
         @Override
         public void restore(GroupSnapshot snapshot) {
             replay.restore(snapshot);
             replay.transactions().open().forEach(transaction -> add(transaction, 0));
-            long stable = replay.transactions().stableOffset(snapshot.nextOffset());
-            near.skipTo(stable);
-            vouched.skipTo(stable);
+            awaited.headSet(replay.transactions().stableOffset(snapshot.nextOffset()), true)
+                    .clear();
         }
 
         @Override
@@ -134,12 +131,8 @@ abstract class Parts implements LogCut.Reader {
             if (transaction != null) {
                 add(transaction, entry.index());
             }
-            long stable = replay.transactions().stableOffset(entry.nextOffset());
             if (cut.mayBeCause()) {
-                near.note(entry, stable);
-            }
-            if (entry.index() <= cut.vouchedIndex()) {
-                vouched.note(entry, stable);
+                noteInputs(entry);
             }
         }
 
@@ -148,34 +141,14 @@ abstract class Parts implements LogCut.Reader {
         public void onEnd() {
             replay = new PartitionReplay(cut.name());
         }
-    }
 
-    /** Finds for each staged offset the first entry after which all records before it are decided, or else are there. */
-    static final class StableIndexes {
-        /** The offsets that the stable offset has not reached yet. */
-        private final NavigableSet<Long> awaited;
-
-        private final Map<Long, Long> byOffset = new TreeMap<>();
-
-        private StableIndexes(NavigableSet<Long> stagedOffsets) {
-            this.awaited = new TreeSet<>(stagedOffsets);
-        }
-
-        private void skipTo(long stableOffset) {
-            awaited.headSet(stableOffset, true).clear();
-        }
-
-        private void note(LogEntry entry, long stableOffset) {
+        private void noteInputs(LogEntry entry) {
             awaited.subSet(entry.baseOffset(), false, entry.nextOffset(), true)
-                    .forEach(offset -> byOffset.put(offset, entry.index()));
-            while (!awaited.isEmpty() && awaited.first() <= stableOffset) {
-                byOffset.put(awaited.pollFirst(), entry.index());
+                    .forEach(offset -> stableIndexes.put(offset, entry.index()));
+            long stable = replay.transactions().stableOffset(entry.nextOffset());
+            while (!awaited.isEmpty() && awaited.first() <= stable) {
+                stableIndexes.put(awaited.pollFirst(), entry.index());
             }
-        }
-
-        /** 0 if no entry has reached the offset. */
-        long of(long offset) {
-            return byOffset.getOrDefault(offset, 0L);
         }
     }
 

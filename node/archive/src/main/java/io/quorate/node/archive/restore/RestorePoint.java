@@ -163,8 +163,7 @@ public final class RestorePoint {
         this.terms = terms;
         this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(millis);
         receipt.ifPresent(found -> found.getEndsList().forEach(end -> ends.put(end.getGroupId(), end)));
-        Optional<ArchiveReceipt> earlier = earlierReceipt();
-        earlier.ifPresent(found -> found.getEndsList().forEach(end -> earlierEnds.put(end.getGroupId(), end)));
+        earlierReceipt().ifPresent(found -> found.getEndsList().forEach(end -> earlierEnds.put(end.getGroupId(), end)));
         LogCut ofRegistry = cutOf(GroupName.METADATA);
         Groups groups = new Groups();
         ofRegistry.scan(Optional.of(groups));
@@ -191,9 +190,6 @@ public final class RestorePoint {
                                 memory)
                         : cutOf(name)));
         causes = new Causes(List.copyOf(logs.values()), folder.fromMillis(), workers);
-        causes.keepBeforeSetBack(
-                List.copyOf(logs.values()),
-                earlier.filter(found -> found.getUntilMs() > millis).isPresent());
         for (LogCut log : logs.values()) {
             if (log.index() > 0) {
                 ofRegistry.keep(Objects.requireNonNull(
@@ -471,8 +467,8 @@ public final class RestorePoint {
         return losses;
     }
 
-    /** Counts the partitions of which the archive has more than the receipt names. */
-    long partitionsWithMore() {
+    /** Counts the partitions of which the archive has more than the receipt covers. */
+    public long partitionsWithMore() {
         return partitionsWithMore;
     }
 

@@ -313,52 +313,6 @@ class RestorePointTest {
         cluster.poll("a receipt", () -> folder().untilMillis() < untilMillis);
     }
 
-    @ParameterizedTest(name = "by {0} s")
-    @ValueSource(ints = {8, 25})
-    @DisplayName("has the last records, transactions and offsets at the first receipt after the clocks were set back")
-    void firstReceiptAfterSetBack(int seconds) {
-        VirtualGroup group = new VirtualGroup(cluster, "copiers");
-        group.awaitPreferredCoordinator();
-        TransactionalWriter feeder = new TransactionalWriter(cluster, "feeder");
-        TransactionalWriter copier = new TransactionalWriter(cluster, "copier");
-        cluster.awaitLastingLeaders();
-        cluster.run(30_000);
-        Receipt before = lastOf(folder());
-        cluster.run(5_000);
-        long millis = cluster.currentTimeMillis();
-        cluster.run(700);
-        // The clocks that were set back could have given these their stamps.
-        assertNull(cluster.append(right, VirtualCluster.plain("plain")).refusal);
-        feeder.write(input, "k=1");
-        feeder.commit();
-        assertNull(cluster.append(input, VirtualCluster.plain("after a commit")).refusal);
-        cluster.run(1_000L * (seconds - 1));
-        copier.write(left, "k=1");
-        group.stage(copier, input, 2).value();
-        copier.commit();
-        archived.awaitReceipt();
-
-        Folder slow = afterSlowRound(before, millis);
-        RestorePoint point = at(
-                new Folder(
-                        slow.bucket(),
-                        slow.id(),
-                        slow.receipts(),
-                        slow.last().toBuilder()
-                                .setWrittenMs(millis + Receipt.SKEW_MILLIS)
-                                .build()),
-                millis);
-
-        assertEquals(
-                List.of(1L, 2L, 2L, 1L),
-                List.of(
-                        committedEnd(point, left),
-                        committedOffset(point),
-                        committedEnd(point, input),
-                        endOf(point, right)));
-        assertEquals(0, endOf(at(slow, millis), right), "a slow round is no set-back");
-    }
-
     @Test
     @DisplayName("has all that an earlier receipt has promised, although the last one has a time a few seconds before")
     void promisedBeforeSetBack() {
@@ -376,8 +330,9 @@ class RestorePointTest {
     }
 
     @ParameterizedTest(name = "by {0} s")
-    @ValueSource(ints = {8, 10, 14})
-    @DisplayName("has the last record after a restart with clocks that were set back")
+    @ValueSource(ints = {6, 8, 10, 14})
+    @DisplayName(
+            "has the last record, or says that the archive has more, after a restart with clocks that were set back")
     void smallSetBack(int seconds) {
         cluster.run(30_000);
         archived.awaitReceipt();
@@ -385,7 +340,13 @@ class RestorePointTest {
 
         setClocksBack(seconds);
 
-        assertEquals(1, endOf(latest(), right));
+        assertEquals(1, endOf(latest(), right) + latest().partitionsWithMore());
+        assertEquals(
+                1,
+                endOf(
+                        RestorePoint.ofTopicPastReceipt(
+                                folder(), right.topic(), folder().last().getWrittenMs(), false),
+                        right));
     }
 
     private static long endOf(RestorePoint point, TopicPartition partition) {
