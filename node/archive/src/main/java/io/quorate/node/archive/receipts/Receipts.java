@@ -415,7 +415,7 @@ final class Receipts {
             content.setSource(state().getSource());
         }
         if (context.registry().features().isOn(Feature.CHECKED_ARCHIVE)) {
-            content.setPreviousUntilMs(state().getUntilMs());
+            content.setPreviousUntilMs(state().getUntilMs()).setKeptFromMs(reserved.getKeptFromMs());
         }
         ArchiveReceipt all = content.setClusterId(node.clusterId())
                 .setBeganMs(state().getBeganMs())

@@ -28,7 +28,10 @@ public final class UnledGroups {
     private final String label;
     private final long fromMillis;
 
-    /** Those with a time, from the last one that is not after {@link #fromMillis}. */
+    /** The receipts with a time. */
+    private final List<Receipt> all;
+
+    /** Those from the last one that is not after {@link #fromMillis}. */
     private final List<Receipt> receipts;
 
     private final List<UnledGroup> found = new ArrayList<>();
@@ -38,6 +41,7 @@ public final class UnledGroups {
     private UnledGroups(BucketShelf shelf, String label, List<Receipt> all, long keptFromMillis) {
         this.shelf = shelf;
         this.label = label;
+        this.all = all;
         this.fromMillis =
                 Math.max(keptFromMillis, all.isEmpty() ? 0 : all.get(0).untilMillis());
         long expired =
@@ -165,7 +169,7 @@ public final class UnledGroups {
         long previousMillis = newer.content().getPreviousUntilMs();
         // The registry may never have named the older one, and its time may come from a clock that was behind.
         if (Receipt.hadPreviousFor(newer.content(), nextMillis)
-                && receipts.subList(0, older.place()).stream()
+                && all.subList(0, all.size() - receipts.size() + older.place()).stream()
                         .noneMatch(each -> each.untilMillis() == previousMillis)) {
             Stream<ArchivedEnd> deleted = endsOf(older).keySet().stream()
                     .filter(groupId -> !left.containsKey(groupId))

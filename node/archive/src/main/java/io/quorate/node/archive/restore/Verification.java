@@ -68,13 +68,11 @@ public final class Verification {
     }
 
     private static long keptFromMillis(Folder folder, long nowMillis) {
+        long byKeep = Math.max(nowMillis, folder.untilMillis()) - folder.last().getKeepMs();
         return folder.receipts().stream()
                 .skip(Math.max(0, folder.receipts().size() - ArchiveSetup.LAST_RECEIPTS))
                 .mapToLong(Receipt::untilMillis)
-                .reduce(
-                        Math.max(nowMillis, folder.untilMillis())
-                                - folder.last().getKeepMs(),
-                        Math::min);
+                .reduce(Math.max(byKeep, folder.last().getKeptFromMs()), Math::min);
     }
 
     public static void run(Folder folder, long nowMillis, RestorePoint.Workers workers, Listener listener) {

@@ -261,6 +261,25 @@ class AgedBucketTableTest {
     }
 
     @ParameterizedTest(name = "{0}")
+    @EnumSource(names = {"WHOLE", "GAP"})
+    @DisplayName(
+            "a longer keep does not make expired objects count as missing, even if their receipts are still there:")
+    void longerKeep(Past past) {
+        age(Topic.PLAIN, past);
+        String receipts = Receipt.shelfOf(checked.bucket, folder().id()).keyOf("");
+        Map<String, byte[]> old =
+                new TreeMap<>(checked.bucket.objects.subMap(receipts, receipts + Character.MAX_VALUE));
+        cluster.run(KEEP_MILLIS + 12_000);
+
+        checked.restart(node -> node.keepMillis = 10 * KEEP_MILLIS);
+        checked.settle();
+        checked.bucket.objects.putAll(old);
+        checked.runOnePass();
+
+        assertSilent();
+    }
+
+    @ParameterizedTest(name = "{0}")
     @EnumSource(names = {"BREAK", "GAP"})
     @DisplayName("the time of a missing receipt is refused and named, if that was the last before a")
     void lastReceipt(Past past) {
