@@ -17,6 +17,7 @@ import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.cluster.service.NodeService;
 import io.quorate.node.cluster.setup.NodeSettings;
 import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.replication.bucket.ReadOnlyBucket;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.seam.Clock;
@@ -183,6 +184,9 @@ public final class VirtualNode {
     /** Takes effect at the next start. */
     public MemoryBucket bucket;
 
+    /** Whether the node starts as that of a rehearsal does. */
+    public boolean onlyReadsBucket;
+
     // These count from the next start.
     public long keepMillis = ArchivedCluster.KEEP_MILLIS;
     public ArchiveSetup.Checks checks = ArchiveSetup.Checks.DEFAULT;
@@ -322,8 +326,14 @@ public final class VirtualNode {
                     answered.execute(task);
                 }
             };
-            runtime.archiveInto(
-                    new ArchiveSetup(bucket, calls, calls, ArchivedCluster.INTERVAL_MILLIS, keepMillis, checks, joins));
+            runtime.archiveInto(new ArchiveSetup(
+                    onlyReadsBucket ? new ReadOnlyBucket(bucket) : bucket,
+                    calls,
+                    calls,
+                    ArchivedCluster.INTERVAL_MILLIS,
+                    keepMillis,
+                    checks,
+                    joins));
         }
         runtime.whenAdmitted(onAdmitted.andThen(sources -> process.sources = sources));
         runtime.start();

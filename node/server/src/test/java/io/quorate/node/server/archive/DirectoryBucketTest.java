@@ -4,6 +4,7 @@ package io.quorate.node.server.archive;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.NoSpaceException;
@@ -147,7 +148,9 @@ class DirectoryBucketTest extends BucketContract {
                     throw new AccessDeniedException("a");
                 },
                 Duration.ofMinutes(1));
-        assertFails(Kind.REFUSING, () -> bucket.get("a/object", 0, 1));
+        String cure =
+                assertFails(Kind.REFUSING, () -> bucket.get("a/object", 0, 1)).cure();
+        assertTrue(cure.contains("the owner and mode of the directory"), cure);
     }
 
     @Test

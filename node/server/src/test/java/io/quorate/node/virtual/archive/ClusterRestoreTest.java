@@ -440,6 +440,29 @@ class ClusterRestoreTest {
     }
 
     @Test
+    @DisplayName("serves its old records without fetching their packs, if it only reads its bucket")
+    void rehearsed() {
+        found(1, TopicSettings.DEFAULT);
+        write(70);
+        cluster.poll(
+                "an archived pack",
+                () -> !archived.log(groupId).newestManifest().base().packs().isEmpty());
+        archived.awaitReceipt();
+        use(archived.beside(1, "rehearsal"));
+        run(request(LATEST, 1, "rehearsal"));
+        cluster.node(1).onlyReadsBucket = true;
+
+        cluster.node(1).start();
+        cluster.awaitReady();
+        cluster.run(30_000);
+
+        assertReplicasHave(written);
+        assertEquals(
+                List.of(false),
+                base().packs().stream().map(Pack::isLocal).distinct().toList());
+    }
+
+    @Test
     @DisplayName("has higher generations than a later life, when it goes back to a time before that")
     void beforeLaterLife() {
         found(1, TopicSettings.DEFAULT);
