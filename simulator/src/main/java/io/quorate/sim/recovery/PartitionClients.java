@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.node.NodeRuntime;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Marks;
@@ -211,18 +212,27 @@ final class PartitionClients {
     /** Returns the first linearizable answer that is about the position, and not about the replica. */
     private Result<List<StoredBatch>> ask(UncheckedCluster cluster, List<UncheckedNode> nodes, ReadSpec.From from) {
         List<Result<List<StoredBatch>>> answers = new ArrayList<>();
+        // Reads share a slow bucket, so each further one would hold up the first.
+        List<NodeRuntime> reading = new ArrayList<>();
+        Consumer<NodeRuntime> readOnce = runtime -> {
+            if (reading.contains(runtime)) {
+                return;
+            }
+            reading.add(runtime);
+            read(runtime.api(), from, 0, ReadConsistency.LINEARIZABLE_ANY_REPLICA, answer -> {
+                reading.remove(runtime);
+                if (answer instanceof Result.Ok
+                        || Stream.of(Reason.HISTORY_CHANGED, Reason.BEYOND_TAIL, Reason.TRIMMED)
+                                .anyMatch(answer::isRefusedAs)) {
+                    answers.add(answer);
+                }
+            });
+        };
         cluster.await(
                 "a read of " + partition + " at "
                         + nodes.stream().map(UncheckedNode::id).toList(),
                 () -> {
-                    nodes.forEach(node -> node.onLoop(runtime ->
-                            read(runtime.api(), from, 0, ReadConsistency.LINEARIZABLE_ANY_REPLICA, answer -> {
-                                if (answer instanceof Result.Ok
-                                        || Stream.of(Reason.HISTORY_CHANGED, Reason.BEYOND_TAIL, Reason.TRIMMED)
-                                                .anyMatch(answer::isRefusedAs)) {
-                                    answers.add(answer);
-                                }
-                            })));
+                    nodes.forEach(node -> node.onLoop(readOnce));
                     cluster.pass(UncheckedCluster.STEP_MILLIS);
                     return !answers.isEmpty();
                 });
