@@ -2,6 +2,8 @@
 package io.quorate.sim.archive;
 
 import io.quorate.node.api.CompactionStatus;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.LogEntry;
@@ -216,11 +218,25 @@ public final class ArchivedRun implements Workload.Addition {
         return Stream.concat(
                         obsolete.get().stream()
                                 .filter(checker.bucket().objects()::containsKey)
+                                .filter(key -> clients.checker().oracles().stream()
+                                        .noneMatch(group -> isHeldOriginal(group, key)))
                                 .map(key -> "the bucket keeps " + key),
                         clients.checker().oracles().stream()
                                 .flatMap(group -> whyNotErased(group).or(() -> whyNotTrimmed(group)).stream()))
                 .limit(1)
                 .toList();
+    }
+
+    /** If compaction begins just after a join, the archive copies the join's parts, and the bases go on reading the originals. */
+    private boolean isHeldOriginal(GroupOracle group, String key) {
+        return clients.checker().replicas(group.groupId()).stream()
+                .flatMap(member -> group.bases().manifestOf(member).packsAfter(group.lowWatermark()).stream())
+                .filter(held -> held.location()
+                        .filter(at -> key.endsWith("/" + at.name(Pack.SUFFIX))
+                                || key.endsWith("/" + at.name(Manifest.SNAPSHOT_SUFFIX)))
+                        .isPresent())
+                .anyMatch(held -> checker.newestManifest(group.groupId()).base().packs().stream()
+                        .anyMatch(copy -> copy.name().equals(held.name())));
     }
 
     /** Tiering gives a base also to a topic that is not compacted. */
