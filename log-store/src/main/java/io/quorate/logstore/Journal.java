@@ -229,7 +229,7 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    /** Whether a {@link #setAside} of this group was interrupted. The group may have no log any more. */
+    /** Whether a {@link #setAside} of this group was interrupted after it had moved files. The group may have no log any more. */
     public boolean isBeingSetAside(long groupId) {
         Path files = DataDirectory.groupDirectory(root, groupId);
         try {

@@ -64,9 +64,10 @@ public final class SetAside {
         return target;
     }
 
-    /** Whether {@link #log} has begun a directory for these files, and has not finished it. */
+    /** Whether {@link #log} has moved some of these files, and has not finished. Until its first move, the log is whole. */
     public static boolean isUnfinished(Disk disk, Path root, Path files) throws IOException {
-        return disk.exists(unused(disk, root, "group-" + files.getFileName(), IdentityFile.NAME));
+        Path target = unused(disk, root, "group-" + files.getFileName(), IdentityFile.NAME);
+        return disk.exists(baseOf(target, files)) || disk.exists(target.resolve(root.relativize(files)));
     }
 
     /**

@@ -150,6 +150,8 @@ final class PlanExecution {
     }
 
     private void restart(GroupDirectories logs, PlannedGroup group) {
+        // The next start would finish an interrupted setting aside, and take the plan's entries with it.
+        logs.contradicted().forget(group.getGroupId());
         if (group.getGroupId() != Survey.REGISTRY) {
             LogTenure.begin(node.disk(), node.root(), group.getGroupId(), group.getTenure());
         }

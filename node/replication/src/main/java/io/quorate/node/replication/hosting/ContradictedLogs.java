@@ -104,7 +104,8 @@ public final class ContradictedLogs {
         }
     }
 
-    void forget(long groupId) {
+    /** Durably lets the log stay as it is. */
+    public void forget(long groupId) {
         find(groupId).map(mark -> path(groupId, mark)).ifPresent(path -> {
             try {
                 disk.delete(path);
