@@ -24,10 +24,12 @@ import io.quorate.node.cluster.report.EventCodec;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.VirtualRecovery;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Message;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -184,6 +186,59 @@ class RestoreOrderTest {
         newest.start();
 
         assertFullReplica(5);
+    }
+
+    /** Stops the newest copy when it cannot create a file of this name while it sets its log aside. */
+    private void failToSetAside(String name) {
+        append("after", 2);
+        newest.start();
+        newest.disk()
+                .injectNoSpace(
+                        SimulatedDisk.Operation.CREATE,
+                        path -> path.startsWith(SET_ASIDE) && path.toString().contains(name));
+        cluster.await("the failure", () -> newest.api().view().localGroups().stream()
+                .anyMatch(group -> group.failure().contains("cannot be set aside")));
+        newest.disk().heal();
+        cluster.all().forEach(VirtualNode::kill);
+    }
+
+    @ParameterizedTest(name = "at the {0}; an empty base has moved: {1}")
+    @CsvSource({"journal,false,11", "journal,true,11", "IDENTITY,false,0"})
+    @DisplayName("serves the log that a recovery has chosen, if its disk was full while it set the old one aside:")
+    void recoveredMeanwhile(String file, boolean hasMovedBase, int records) throws IOException {
+        cluster.topic("t");
+        restoreOlderFirst(this::appendSegment);
+        failToSetAside(file);
+        if (hasMovedBase) {
+            newest.disk().createDirectories(SET_ASIDE.resolve("group-1-1/bases/1"));
+        }
+        VirtualRecovery recovery = new VirtualRecovery(cluster);
+
+        recovery.recover(recovery.planFrom(3), 3);
+        append("last", 1);
+
+        assertEquals(records + 1, read(newest, ReadConsistency.LEADER).batches().size());
+    }
+
+    @Test
+    @DisplayName("keeps its log for a further restore, if its disk was full before it had moved a file")
+    void restoredMeanwhile() {
+        cluster.topic("t");
+        List<SimulatedDisk> spare = new ArrayList<>();
+        restoreOlderFirst(() -> {
+            spare.add(backups.get(0).copy(1));
+            appendSegment();
+        });
+        failToSetAside("journal");
+
+        newest.restore(newest.backup());
+        newest.adopt();
+        newest.start();
+        cluster.node(1).restore(spare.get(0));
+        cluster.node(1).adopt();
+        cluster.node(1).start();
+
+        cluster.await("node 3 to serve its records", () -> hasApplied(newest, 11));
     }
 
     @ParameterizedTest(name = "{0} records after the restore")
