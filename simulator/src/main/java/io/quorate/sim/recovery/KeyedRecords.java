@@ -76,7 +76,7 @@ final class KeyedRecords {
         return sharedKeyOf(batch).filter(key -> !key.startsWith(OWN_KEY)).isPresent();
     }
 
-    /** A pack may cut the marker of a large loss into pieces, which keep only its header. */
+    /** A pack may cut the marker of a large loss into pieces, which keep only its header. Its dead letter has further ones. */
     static boolean isLoss(StoredBatch batch) {
         if (batch.recordCount() == 1) {
             return LossMarker.isOne(batch);
@@ -84,7 +84,10 @@ final class KeyedRecords {
         try {
             RecordCursor first = batch.open().cursor();
             return first.next()
-                    && first.headers().stream().anyMatch(header -> header.name().equals("quorate.lost"));
+                    && first.headers().stream()
+                            .map(header -> header.name())
+                            .toList()
+                            .equals(List.of("quorate.lost"));
         } catch (InvalidBatchException invalid) {
             throw new Violation(Invariant.READS_ARE_COMMITTED_PREFIX, batch + " cannot be decoded", invalid);
         }
