@@ -21,9 +21,12 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("sockets")
 @DisplayName("A reader")
@@ -275,6 +278,25 @@ class ReaderTest extends ReaderFixture {
             assertEquals(4, reader.position());
             assertEquals("CORRUPT_REPLICA", refusal(reader).reason());
             assertEquals(4, reader.position());
+        }
+    }
+
+    @ParameterizedTest(name = "as a dead letter: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("takes the copy of a lost record for no loss, and hides nothing else of its batch;")
+    void copyOfLostRecord(boolean isLetter) {
+        List<LogRecord.Header> headers = Stream.of("quorate.lost", "quorate.dead.topic")
+                .limit(isLetter ? 2 : 1)
+                .map(name -> new LogRecord.Header(name, new byte[0]))
+                .toList();
+        LogRecord copy = new LogRecord(Optional.empty(), new byte[0], headers, 0);
+        try (PartitionWriter writer = client.writer(FakeCluster.TOPIC, 0, ProducerConfig.DEFAULT)) {
+            writer.append(List.of(copy, isLetter ? copy : LogRecord.of(new byte[1])))
+                    .join();
+        }
+
+        try (Reader reader = reader(ReaderConfig.fromStart())) {
+            assertEquals(2, reader.poll(PATIENCE).size());
         }
     }
 

@@ -250,7 +250,7 @@ final class RestoreChecker {
     private static List<Written> recordsOf(StoredBatch batch, BitSet lost) {
         // A pack may cut the marker of a large loss into pieces.
         List<Written> records = TableOracle.recordsOf(batch);
-        if (records.get(0).headers().startsWith("quorate.lost")) {
+        if (records.get(0).headers().equals("quorate.lost=")) {
             lost.set((int) batch.baseOffset(), (int) batch.nextOffset());
             return List.of();
         }

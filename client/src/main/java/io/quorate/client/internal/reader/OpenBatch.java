@@ -31,6 +31,7 @@ final class OpenBatch {
     private final RecordBatch batch;
     private final RecordCursor cursor;
     private final long endOffset;
+    private boolean hasIntactRecord;
 
     /**
      * Verifies and unpacks the batch.
@@ -86,10 +87,16 @@ final class OpenBatch {
         }
     }
 
-    /** Whether a record stands in place of a lost one. Then all records of its batch do. */
-    static boolean isLost(ReceivedRecord record) {
-        return !record.headers().isEmpty()
-                && record.headers().stream().anyMatch(header -> header.name().equals(LOST));
+    /** Whether the records stand in place of lost ones. A dead letter or a mirror may copy such a record among intact ones. */
+    boolean isLost() throws InvalidBatchException {
+        if (hasIntactRecord) {
+            return false;
+        }
+        for (RecordCursor each = batch.cursor(); !hasIntactRecord && each.next(); ) {
+            List<RecordHeader> headers = each.headers();
+            hasIntactRecord = headers.size() != 1 || !headers.get(0).name().equals(LOST);
+        }
+        return !hasIntactRecord;
     }
 
     static long memoryOf(ReceivedRecord record) {

@@ -166,7 +166,7 @@ public final class PartitionFeed {
             long bytes = 0;
             if (position < end) {
                 ReceivedRecord record = open.recordFrom(partition.partition(), position);
-                if (OpenBatch.isLost(record)) {
+                if (!record.headers().isEmpty() && open.isLost()) {
                     stopAt(new Gap.Lost(partition, position, end));
                     return 0;
                 }
