@@ -185,6 +185,17 @@ final class QueueChecker {
         return job;
     }
 
+    /** Counts the records from each partition's first unfinished one on. */
+    long backlog(QueueDefinition queue) {
+        return partitionsOf(queue).stream()
+                .mapToLong(name -> partition(name).records().nextOffset()
+                        - partition(name)
+                                .live(pairOf(queue, name).epoch())
+                                .map(QueueOracle::firstUnfinished)
+                                .orElse(0L))
+                .sum();
+    }
+
     Optional<String> whyUnfinished(QueueDefinition queue) {
         for (TopicPartition name : partitionsOf(queue)) {
             long end = partition(name).records().nextOffset();

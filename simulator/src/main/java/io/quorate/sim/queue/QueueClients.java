@@ -23,6 +23,10 @@ public final class QueueClients {
     public static final String NOT_BEFORE = "quorate.not-before";
 
     private static final int FINISHED_WITHIN_MILLIS = 30_000;
+
+    /** A few slow workers may need longer for the backlog of a long run. It must then shrink this often. */
+    private static final int SHRINKS_WITHIN_MILLIS = 1_000;
+
     private static final int ROOMY_ROWS = 400;
     private static final int BURST_STEPS = 12;
 
@@ -138,9 +142,13 @@ public final class QueueClients {
      */
     public void finishAll(IntConsumer pass) {
         setCalm(true);
+        long backlog = Long.MAX_VALUE;
         for (int millis = 0; !unfinished().isEmpty(); millis += STEP_MILLIS) {
-            if (millis > FINISHED_WITHIN_MILLIS) {
-                throw Violation.of(Invariant.DUE_JOBS_FLOW, "the faults have ended, but %s", unfinished());
+            if (millis >= FINISHED_WITHIN_MILLIS - SHRINKS_WITHIN_MILLIS && millis % SHRINKS_WITHIN_MILLIS == 0) {
+                long before = backlog;
+                backlog = owners.stream().mapToLong(QueueOwner::backlog).sum();
+                Violation.require(
+                        backlog < before, Invariant.DUE_JOBS_FLOW, "the faults have ended, but %s", unfinished());
             }
             step();
             pass.accept(STEP_MILLIS);

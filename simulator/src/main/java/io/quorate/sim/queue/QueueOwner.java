@@ -168,6 +168,10 @@ final class QueueOwner {
                         onDone, refusal -> world.note(() -> "the owner of " + name + " gets " + refusal)));
     }
 
+    long backlog() {
+        return defined.map(checker::backlog).orElse(0L);
+    }
+
     Optional<String> whyUnfinished() {
         return defined.filter(queue ->
                         queue.topics().keySet().containsAll(world.topics().get()))
