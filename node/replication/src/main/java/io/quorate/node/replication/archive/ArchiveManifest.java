@@ -109,6 +109,10 @@ public record ArchiveManifest(
     ArchiveManifest after(
             ArchiveManifest predecessor, long nowMillis, boolean endsGap, long expiredBefore, ArchiveSetup setup) {
         List<Ancestor> kept = new ArrayList<>(predecessor.lineage());
+        if (endsGap) {
+            // Only its time shows that an ancestor lies before the gap, and the last leader's clock may be ahead.
+            kept.replaceAll(each -> new Ancestor(each.name(), Math.min(each.madeMillis(), nowMillis - 1)));
+        }
         // The newest expired one must stay, because a deletion by it may have taken all before it.
         while (kept.size() > 1 && kept.get(1).madeMillis() < expiredBefore) {
             kept.remove(0);
@@ -151,7 +155,8 @@ public record ArchiveManifest(
     /** The one of the lineage at which the restores from this time on begin; empty if they begin at index 1. Gaps are left out. */
     Optional<Ancestor> startFor(long millis) {
         List<Ancestor> whole = lineage().stream()
-                .filter(each -> each.madeMillis() >= Math.min(madeMillis, wholeSinceMillis))
+                .filter(each ->
+                        each.madeMillis() >= wholeSinceMillis || each.name().equals(name()))
                 .toList();
         return whole.stream()
                 .filter(each -> each.madeMillis() < millis)

@@ -4,11 +4,14 @@ package io.quorate.node.replication.archive;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.testing.MemoryBucket;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The manifest of a busy group")
@@ -27,6 +30,23 @@ class ArchiveManifestTest {
         manifest = ArchiveManifest.NONE.after(manifest, 200_000, false, 250, setup);
 
         assertEquals(200, manifest.startFor(250).orElseThrow().madeMillis());
+    }
+
+    @ParameterizedTest(name = "made at {0} before it, and at {1} after it")
+    @CsvSource({"2500,3000", "1900,1800"})
+    @DisplayName("begins the checks at the end of its gap, even if the clocks of its leaders differ:")
+    void startsAfterGap(long beforeMillis, long afterMillis) {
+        ArchiveManifest before = inGeneration(1).after(ArchiveManifest.NONE, beforeMillis, false, 0, setup);
+        ArchiveManifest endOfGap = inGeneration(2).after(before, 2_000, true, 0, setup);
+
+        ArchiveManifest newest = inGeneration(3).after(endOfGap, afterMillis, false, 0, setup);
+
+        assertEquals(endOfGap.name(), newest.startFor(0).orElseThrow().name());
+    }
+
+    private static ArchiveManifest inGeneration(long generation) {
+        return ArchiveManifest.NONE.withBase(
+                Manifest.NONE.successor(new StepName(generation, 1, 1), Manifest.NONE.lastEntry()));
     }
 
     @ParameterizedTest(name = "after {0} s")
