@@ -20,7 +20,8 @@ public class StorageException extends RuntimeException {
     private final String description;
 
     public StorageException(Path file, String message, @Nullable Throwable cause) {
-        super(file + ": " + describe(message, cause), cause);
+        // The root of a bucket has no name.
+        super((file.toString().isEmpty() ? "" : file + ": ") + describe(message, cause), cause);
         this.file = file;
         this.description = describe(message, cause);
     }

@@ -90,6 +90,7 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
                             .map(names -> "; these are known to be behind: " + names)
                             .orElse(""));
         }
+        warnings.addAll(restore.doubts());
         restore.users()
                 .doubts()
                 .forEach(doubt -> warnings.add("revoke again what should stay revoked: " + TextBytes.printable(doubt)));
@@ -181,6 +182,7 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
                                 "bytes", topic.copiedBytes() + topic.packBytes()))
                         .toList());
         json.put("unread_bytes", restore.unreadBytes());
+        json.put("partitions_with_more", restore.partitionsWithMore());
         json.put("mended", restore.replaced());
         json.put("lost", restore.losses().stream().map(RestorePlanText::json).toList());
         json.put("behind", restore.behind().stream().map(GroupName::label).toList());

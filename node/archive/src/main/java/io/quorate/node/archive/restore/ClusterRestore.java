@@ -279,6 +279,11 @@ public final class ClusterRestore {
         return point.behind();
     }
 
+    /** See {@link RestorePoint#doubts}. */
+    public List<String> doubts() {
+        return point.doubts();
+    }
+
     /** Counts the partitions that would get more if the restore went past the last receipt. 0 for an earlier time. */
     public long partitionsWithMore() {
         return point.millis() == point.folder().untilMillis() ? point.partitionsWithMore() : 0;

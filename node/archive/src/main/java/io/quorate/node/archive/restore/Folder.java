@@ -156,6 +156,18 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
         return millis >= fromMillis() && millis <= untilMillis();
     }
 
+    /** Whether the clocks were set back from about this time, or a later one, to an earlier one. */
+    boolean wasSetBackAcross(long millis) {
+        for (int place = 1; place < receipts.size(); place++) {
+            long from = receipts.get(place - 1).untilMillis();
+            long to = receipts.get(place).untilMillis();
+            if (to < from && to <= millis && millis <= from + LogCut.NEAR_MILLIS) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** The first intact receipt that covers a time; empty if none does yet. */
     public Optional<ArchiveReceipt> receiptFor(long millis) {
         return millis == untilMillis()
@@ -165,6 +177,32 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
                         .map(this::contentOf)
                         .flatMap(Optional::stream)
                         .findFirst();
+    }
+
+    /**
+     * Whether a lost receipt may have covered a time. One of level 3 does not name the one before it, so only the numbers tell. They prove
+     * no loss, because a failed upload takes a number too.
+     *
+     * @param next the first intact receipt that covers the time
+     */
+    boolean mayLackReceiptFor(long millis, ArchiveReceipt next) {
+        OptionalLong before = receipts.stream()
+                .takeWhile(receipt -> receipt.untilMillis() < millis)
+                .mapToLong(Receipt::number)
+                .max();
+        if (next.getPreviousUntilMs() > 0 || before.isEmpty()) {
+            return false;
+        }
+        long expected = before.getAsLong() + 1;
+        for (Receipt receipt : Receipt.list(Receipt.shelfOf(bucket, id), expected)) {
+            if (receipt.number() != expected++) {
+                return true;
+            }
+            if (receipt.untilMillis() > 0) {
+                return receipt.untilMillis() != next.getUntilMs();
+            }
+        }
+        return false;
     }
 
     private Optional<ArchiveReceipt> contentOf(Receipt receipt) {

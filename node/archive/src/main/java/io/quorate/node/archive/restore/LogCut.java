@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class LogCut {
 
     /** Causes and effects are looked for this far from the time. The clocks of two leaders differ by much less. */
-    private static final long NEAR_MILLIS = 10_000;
+    static final long NEAR_MILLIS = 10_000;
 
     /** Learns the state of a group. */
     interface Reader {
@@ -74,6 +74,11 @@ final class LogCut {
 
     /** A later stamp within the receipt's entries comes from a wrong clock. */
     private final long latestMillis;
+
+    /** When the receipt was written. */
+    private final long writtenMillis;
+
+    private final boolean isNearSetBack;
 
     /** After the scan: only the objects near the cut, so that the memory does not grow with the time that is kept. */
     private @Nullable ArchivedLog nearCut;
@@ -125,6 +130,8 @@ final class LogCut {
         this.vouched = vouched;
         this.vouchedBefore = vouchedBefore;
         this.folder = folder;
+        this.writtenMillis = receipt.map(ArchiveReceipt::getWrittenMs).orElse(Long.MAX_VALUE);
+        this.isNearSetBack = folder.wasSetBackAcross(atMillis);
         this.latestMillis =
                 receipt.map(found -> found.getWrittenMs() + NEAR_MILLIS).orElse(Long.MAX_VALUE);
     }
@@ -165,6 +172,16 @@ final class LogCut {
         long skewMillis =
                 Math.min(Receipt.SKEW_MILLIS, Math.max(0, folder.untilMillis() - atMillis) + Receipt.SKEW_MILLIS / 2);
         return stampMillis - atMillis <= skewMillis;
+    }
+
+    /**
+     * During the scan: whether a consumer may have read the present entry by the time. After the clocks were set back, the input has
+     * a later stamp than its offset.
+     */
+    boolean mayBeInput() {
+        boolean isVouched =
+                visited.index() <= vouched.map(ArchivedEnd::getIndex).orElse(0L);
+        return mayBeCause() || (isVouched && (isNearSetBack || stampMillis > writtenMillis));
     }
 
     /** Moves the cut forward to an entry that the reader has seen. Returns whether it has moved. */

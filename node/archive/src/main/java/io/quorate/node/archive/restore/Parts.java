@@ -131,7 +131,7 @@ abstract class Parts implements LogCut.Reader {
             if (transaction != null) {
                 add(transaction, entry.index());
             }
-            if (cut.mayBeCause()) {
+            if (cut.mayBeInput()) {
                 noteInputs(entry);
             }
         }

@@ -467,6 +467,23 @@ public final class RestorePoint {
         return losses;
     }
 
+    /** Sentences on what the logs may lack, although no object is known to be lost. Reads the bucket. */
+    public List<String> doubts() {
+        if (receipt.filter(found -> folder.mayLackReceiptFor(millis, found)).isEmpty()) {
+            return List.of();
+        }
+        List<GroupName> broken = cuts.values().stream()
+                .map(GroupCut::name)
+                .filter(this::mayBreakAfterTime)
+                .toList();
+        return broken.stream()
+                .limit(1)
+                .map(name -> "the receipt for this time may be lost, so " + broken.size()
+                        + " of the partitions, such as " + name.label()
+                        + ", may lack records that were given up later; an earlier time may have them")
+                .toList();
+    }
+
     /** Counts the partitions of which the archive has more than the receipt covers. */
     public long partitionsWithMore() {
         return partitionsWithMore;

@@ -25,6 +25,7 @@ import io.quorate.node.groups.state.GroupStateMachine;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Base;
+import io.quorate.node.replication.base.Blocks;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.StepName;
@@ -349,6 +350,26 @@ class RestorePointTest {
                         right));
     }
 
+    @ParameterizedTest(name = "by {0} s")
+    @ValueSource(ints = {4, 5, 6, 7, 8, 10, 14, 30})
+    @DisplayName("has the input of a staged offset, although the clocks were set back between the two")
+    void inputBeforeSetBack(int seconds) {
+        VirtualGroup group = new VirtualGroup(cluster, "copiers");
+        group.awaitPreferredCoordinator();
+        TransactionalWriter copier = new TransactionalWriter(cluster, "copier");
+        cluster.run(30_000);
+        archived.awaitReceipt();
+        assertNull(cluster.append(input, VirtualCluster.plain("last")).refusal);
+        setClocksBack(seconds);
+
+        copier.write(right, "k=1");
+        group.stage(copier, input, 1).value();
+        copier.commit();
+        cluster.poll("a receipt with the offset", () -> committedOffset(latest()) == 1);
+
+        assertEquals(1, endOf(latest(), input));
+    }
+
     private static long endOf(RestorePoint point, TopicPartition partition) {
         return cutsOf(point, partition.topic()).findFirst().orElseThrow().nextOffset();
     }
@@ -445,6 +466,38 @@ class RestorePointTest {
         archived.awaitReceipt();
         assertEquals(5, endOf(latest(), input));
         return before;
+    }
+
+    @ParameterizedTest(name = "damaged: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName(
+            "warns if the receipt before a break is lost, although the next one is of level 3 and does not name it:")
+    void lostReceiptOfLevelThree(boolean isDamaged) {
+        breakInput();
+        BucketShelf shelf = Receipt.shelfOf(archived.bucket, folder().id());
+        for (Receipt receipt : folder().receipts()) {
+            byte[] content = receipt.get(shelf).toBuilder()
+                    .clearPreviousUntilMs()
+                    .build()
+                    .toByteArray();
+            archived.bucket.objects.remove(keyOf(receipt));
+            Blocks.put(shelf, receipt.name(), "QRTRCPT\n", content);
+        }
+        List<Receipt> whole = folder().receipts().stream()
+                .filter(receipt -> cutsOf(at(folder(), receipt.untilMillis()), input.topic())
+                        .anyMatch(cut -> cut.nextOffset() == 25))
+                .toList();
+        Receipt last = whole.get(whole.size() - 1);
+        assertEquals(List.of(), at(folder(), last.untilMillis()).doubts());
+
+        archived.bucket.objects.compute(keyOf(last), (key, intact) -> isDamaged ? new byte[intact.length] : null);
+
+        List<String> doubts = at(folder(), last.untilMillis()).doubts();
+        assertTrue(doubts.toString().contains("input/0"), doubts::toString);
+        assertEquals(
+                List.of(),
+                RestorePoint.ofTopic(folder(), left.topic(), last.untilMillis(), false)
+                        .doubts());
     }
 
     @ParameterizedTest(name = "clocks set back by {0} s, past the receipt: {1}")

@@ -684,4 +684,30 @@ class TopicRestoreTest {
         cluster.poll("the end of the warning", () -> !status.get().contains("cannot copy"));
         assertEverywhere(COPY, written);
     }
+
+    @ParameterizedTest(name = "by {0} s")
+    @ValueSource(ints = {0, 6, 14, 40})
+    @DisplayName(
+            "says if it lacks the newest records, and has them once the clocks have caught up, which were set back")
+    void clocksSetBack(int seconds) {
+        create(TopicSettings.DEFAULT, 3);
+        cluster.run(50_000);
+        write(2);
+        cluster.run(2_000);
+        write(2);
+        archived.awaitReceipt();
+        String receipt = archived.state().getReceipt();
+        new VirtualRecovery(cluster).stopAll();
+        cluster.all().forEach(node -> node.setClockAhead(-1_000L * seconds));
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.poll("a receipt", () -> !archived.state().getReceipt().equals(receipt));
+
+        String plan = ask(COPY.topic(), 0, true).value().plan().toString();
+
+        assertEquals(!plan.contains("offsets: 7,"), plan.contains("the archive goes on"), plan);
+        cluster.run(1_000L * seconds);
+        restore(COPY, 0);
+        assertEverywhere(COPY, written);
+    }
 }

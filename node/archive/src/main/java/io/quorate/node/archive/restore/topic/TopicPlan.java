@@ -187,6 +187,10 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                     + ", so any partition may lack later records, and later transactions may be torn");
             point.behind().forEach(partition -> sentences.add(partition.label() + " is known to be behind"));
         }
+        if (request.atMillis() == 0 && !found.isDeleted() && point.partitionsWithMore() > 0) {
+            sentences.add("the archive goes on after that time in " + point.partitionsWithMore()
+                    + " of the partitions; if the clocks were set back, restore the topic when they have caught up");
+        }
         if (!lacking.isEmpty()) {
             sentences.add("the archive has nothing of " + lacking.size() + " of the partitions, such as "
                     + lacking.get(0) + "; they begin empty");
@@ -196,6 +200,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                 .limit(MAX_LOSSES)
                 .forEach(fault -> sentences.add("other objects have the records of " + fault));
         losses.forEach(loss -> sentences.add(LOST + loss.sentence()));
+        sentences.addAll(point.doubts());
         sentences.addAll(doubts);
         return new TopicPlan(
                 new TopicState(
