@@ -193,7 +193,7 @@ class Member:
             start = {"earliest": True} if offset is None else {"offset": offset}
             try:
                 async for record in follow(self.cluster, where | start):
-                    if any(header.name == "quorate.lost" for header in record.headers):
+                    if [header.name for header in record.headers] == ["quorate.lost"]:
                         yield record.offset + 1, on_gap, assigned, "LOST", record.offset + 1
                     else:
                         yield record.offset + 1, on_record, assigned, record

@@ -23,7 +23,7 @@ const COLOURED_TOKENS = 4_000;
 const WHOLE_TIMEOUT_MS = 60_000;
 
 /** @param {Api['TopicRecord']} record */
-export const isLost = ({headers}) => headers.some(({name}) => name === 'quorate.lost');
+export const isLost = ({headers}) => headers.length === 1 && headers.some(({name}) => name === 'quorate.lost');
 
 /** Without a majority, the user may choose to read what one replica has. */
 export const consistency = () => (param('local') ? /** @type {const} */ ('CONSISTENCY_LOCAL') : undefined);
