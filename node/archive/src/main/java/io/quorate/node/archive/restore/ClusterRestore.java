@@ -60,6 +60,7 @@ public final class ClusterRestore {
     private final Histories histories;
     private final Holdings holdings;
     private final List<Loss> losses;
+    private final List<String> doubts;
 
     /** Those of the source, and of a cluster that has had the new id. */
     private final List<Folder> lives;
@@ -117,6 +118,7 @@ public final class ClusterRestore {
         if (!losses.isEmpty() && !(request.reach().acceptsLoss() && holdings.hasRegistry())) {
             throw holdings.refusal(losses, ofUsers.isEmpty());
         }
+        doubts = point.doubts();
         users = RestoredUsers.choose(histories, histories.of(latest), newest, request.usersFrom());
 
         Map<NodeId, String> zones = new TreeMap<>();
@@ -281,7 +283,7 @@ public final class ClusterRestore {
 
     /** See {@link RestorePoint#doubts}. */
     public List<String> doubts() {
-        return point.doubts();
+        return doubts;
     }
 
     /** Counts the partitions that would get more if the restore went past the last receipt. 0 for an earlier time. */

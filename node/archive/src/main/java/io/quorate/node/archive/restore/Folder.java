@@ -190,7 +190,7 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
                 .takeWhile(receipt -> receipt.untilMillis() < millis)
                 .mapToLong(Receipt::number)
                 .max();
-        if (next.getPreviousUntilMs() > 0 || before.isEmpty()) {
+        if (next.getPreviousUntilMs() > 0 || before.isEmpty() || millis >= next.getUntilMs()) {
             return false;
         }
         long expected = before.getAsLong() + 1;

@@ -219,7 +219,9 @@ final class LogCut {
                 PlanMemory.GROUP_BYTES
                         + (long) PlanMemory.ROW_BYTES * nearCut.items().size());
         long needed = vouched.map(ArchivedEnd::getIndex).orElseGet(() -> knownEndOf(listed));
-        hasMore = listed.highestIndex() > needed;
+        // Records may follow the marker at whose stamp the scan has ended.
+        hasMore = listed.highestIndex() > needed
+                || (stampMillis > folder.last().getWrittenMs() && listed.highestIndex() > visited.index());
         // By a clock that is ahead, the unread entries may belong to a transaction that had committed by the time.
         if (reach < index || (reach < needed && mayBeCause())) {
             Optional<StorageException> fault = ofStart.or(() -> ofTail);

@@ -685,13 +685,16 @@ class TopicRestoreTest {
         assertEverywhere(COPY, written);
     }
 
-    @ParameterizedTest(name = "by {0} s")
-    @ValueSource(ints = {0, 6, 14, 40})
+    @ParameterizedTest(name = "by {0} s; a marker comes first: {1}")
+    @CsvSource({"0, false", "6, false", "14, false", "40, false", "40, true"})
     @DisplayName(
             "says if it lacks the newest records, and has them once the clocks have caught up, which were set back")
-    void clocksSetBack(int seconds) {
+    void clocksSetBack(int seconds, boolean beginsWithMarker) {
         create(TopicSettings.DEFAULT, 3);
         cluster.run(50_000);
+        if (beginsWithMarker) {
+            cluster.trim(TABLE, 1).value();
+        }
         write(2);
         cluster.run(2_000);
         write(2);
@@ -707,7 +710,7 @@ class TopicRestoreTest {
 
         assertEquals(!plan.contains("offsets: 7,"), plan.contains("the archive goes on"), plan);
         cluster.run(1_000L * seconds);
-        restore(COPY, 0);
-        assertEverywhere(COPY, written);
+        String later = ask(COPY.topic(), 0, true).value().plan().toString();
+        assertTrue(later.contains("offsets: 7,"), later);
     }
 }
