@@ -188,7 +188,7 @@ final class Steps {
                 .or(() -> passTrimmedRecords(manifest));
         Optional<Work> move = replica.baseState().isLostOrAhead()
                 ? Optional.empty()
-                : tiers.next(tiering.get(), settings.get().isPresent(), members.highestDamagedFloor())
+                : tiers.next(tiering.get(), settings.get(), members.highestDamagedFloor())
                         .map(found -> new Work(found.lane(), () -> move(found)));
         Optional<Work> work = hasMovedLast ? compaction.or(() -> move) : move.or(() -> compaction);
         boolean isOutdated = isOutdated(manifest);

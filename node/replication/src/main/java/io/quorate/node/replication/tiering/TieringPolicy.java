@@ -3,6 +3,7 @@ package io.quorate.node.replication.tiering;
 
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.api.ClusterView.SpaceLevel;
+import io.quorate.node.api.Compaction;
 import io.quorate.node.api.CompactionStatus.Obstacle;
 import io.quorate.node.api.Tiering;
 import io.quorate.node.replication.archive.Archive;
@@ -76,10 +77,11 @@ public final class TieringPolicy {
     }
 
     /**
-     * @param isCompacted then only compaction raises the floor
+     * @param compaction if present, only compaction raises the floor, unless a member would wait for its minimum lag
      * @param leastFloor a member that has lost the only base of this floor needs another, whatever the settings are by now
      */
-    public Optional<Move> next(Optional<Tiering> tiering, boolean isCompacted, long leastFloor) {
+    public Optional<Move> next(Optional<Tiering> tiering, Optional<Compaction> compaction, long leastFloor) {
+        boolean isCompacted = compaction.isPresent();
         List<Pack> held = replica.base().manifest().packsAfter(replica.lowWatermark());
         boolean needsArchive = tiering.isPresent() || !held.stream().allMatch(Pack::isLocal);
         trouble = needsArchive && archive.isEmpty() ? Obstacle.NO_ARCHIVE : Obstacle.NONE;
@@ -91,11 +93,15 @@ public final class TieringPolicy {
         Predicate<Pack> moves = pack -> pack.isLocal()
                 ? pack.nextOffset() <= until
                 : pack.location().orElseThrow().folder() != folder;
-        boolean rises = !isCompacted && Math.max(until, leastFloor) > replica.keepFromOffset();
+        long logUntil = isCompacted ? 0 : until;
+        boolean rises = Math.max(logUntil, leastFloor) > replica.keepFromOffset()
+                && compaction.stream().allMatch(settings -> settings.minLagMillis() > 0);
         // The question costs each new leader a manifest, so an idle partition does not ask.
         Optional<Move> move = rises || held.stream().anyMatch(moves)
-                ? archived().flatMap(archived -> (rises ? raise(archived, until, leastFloor) : Optional.<Move>empty())
-                        .or(() -> relocate(archived, held.stream().filter(moves).toList())))
+                ? archived()
+                        .flatMap(archived -> (rises ? raise(archived, logUntil, leastFloor) : Optional.<Move>empty())
+                                .or(() -> relocate(
+                                        archived, held.stream().filter(moves).toList())))
                 : Optional.empty();
         if (move.isEmpty()
                 && tiering.isPresent()

@@ -563,9 +563,10 @@ class TieringTest {
         assertEquals(21, topic.rows(topic.leader()).size());
     }
 
-    @Test
-    @DisplayName("that is switched off still mends a replica which has lost the only base of its floor")
-    void lostHigherFloor() {
+    @ParameterizedTest(name = "compaction waits for its lag: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("that is switched off still mends a replica which has lost the only base of its floor;")
+    void lostHigherFloor(boolean lags) {
         create(3, EAGER);
         cluster.network().drop((from, message) -> message instanceof PeerMessage.BasePiece);
         write(300);
@@ -573,6 +574,10 @@ class TieringTest {
         topic.await("the leader's base", () -> topic.base(ahead).floor() == topic.nextOffset());
         Path file = topic.baseDirectory().resolve(manifest().file().name());
         alter(TopicSetting.REMOTE_STORAGE_ENABLE, false);
+        if (lags) {
+            alter(TopicSetting.MIN_COMPACTION_LAG_MS, 86_400_000L);
+            switchCompactionOn();
+        }
         ahead.kill();
         ahead.disk().corrupt(file, 100, 0xff);
         cluster.network().drop((from, message) -> false);
@@ -581,6 +586,11 @@ class TieringTest {
 
         awaitAllLocal();
         assertAllRecords();
+        if (lags) {
+            alter(TopicSetting.MIN_COMPACTION_LAG_MS, 0L);
+            awaitSwept();
+            assertEquals(20, topic.rows(ahead).size());
+        }
     }
 
     @Test
