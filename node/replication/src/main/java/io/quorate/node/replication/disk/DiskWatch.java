@@ -47,7 +47,8 @@ public final class DiskWatch {
     private final TreeMap<NodeId, Integer> recoveredAt = new TreeMap<>();
 
     private int ticksSinceRetry;
-    private long lastStep;
+    private long lastFlushStep;
+    private long lastJournalStep;
     private int ticksSinceStep;
     private boolean stalled;
 
@@ -73,9 +74,12 @@ public final class DiskWatch {
         boolean isFlushing = flushes.isRunning();
         space.headroom().onTick(isFlushing);
         flushes.setHeadroom(space.headroom().exists());
-        long step = flushes.steps() + journalProgress.getAsLong();
-        if (!isFlushing || step != lastStep) {
-            lastStep = step;
+        long flushStep = flushes.steps();
+        long journalStep = journalProgress.getAsLong();
+        // The background writes the journal too. That must not end the stall of a flush that hangs in another file.
+        if (!isFlushing || flushStep != lastFlushStep || (!stalled && journalStep != lastJournalStep)) {
+            lastFlushStep = flushStep;
+            lastJournalStep = journalStep;
             ticksSinceStep = 0;
             recoveredAt.clear();
         } else {

@@ -421,6 +421,25 @@ class BusyRoundsTest {
     }
 
     @Test
+    @DisplayName("counts as stalled until the hung round goes on, although the background renews the journal")
+    void renewalDuringStall() {
+        Queue<Runnable> rounds = new ConcurrentLinkedQueue<>();
+        Node node = new Node(1, SMALL, 1, rounds::add);
+        DiskWatch watch = node.watch(Long.MAX_VALUE);
+        for (int tick = 0; tick <= STALL_TICKS; tick++) {
+            watch.tick();
+        }
+
+        node.journal.renew();
+        watch.tick();
+        assertTrue(watch.isStalled());
+
+        rounds.remove().run();
+        watch.tick();
+        assertFalse(watch.isStalled());
+    }
+
+    @Test
     @DisplayName("reports a vote before it forces the segments of other logs")
     void votesFirst() {
         Node node = new Node(1, SMALL, 3, flush(true));
