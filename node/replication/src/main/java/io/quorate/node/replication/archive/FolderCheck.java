@@ -4,6 +4,7 @@ package io.quorate.node.replication.archive;
 import io.quorate.node.api.ArchiveFault;
 import io.quorate.node.api.ArchiveFault.Harm;
 import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.replication.archive.ArchivedReplica.Receipted;
 import io.quorate.node.replication.archive.Inventory.Flaw;
 import io.quorate.node.replication.archive.Inventory.Need;
 import io.quorate.node.replication.archive.Inventory.Use;
@@ -14,6 +15,7 @@ import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.replica.Replica;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -88,6 +90,9 @@ final class FolderCheck {
     private int pauseIntervals = 1;
     private long checkedNanos;
     private long checkedSlot;
+
+    /** The time of the newest receipt that a check has found in the bucket. */
+    private long seenMillis;
 
     FolderCheck(Archive node, Archiver archiver, Leadership leader, ArchivedReplica source) {
         this.node = node;
@@ -203,7 +208,7 @@ final class FolderCheck {
         List<Pack> heldBefore = replica.base().manifest().packs();
         by.call(() -> ArchivedLog.list(leader.shelf()), all -> {
             Optional<Location> oldest = archiver.manifest()
-                    .startFor(node.keptFromMillis())
+                    .startFor(node.keptFromMillis(seenMillis))
                     .flatMap(found -> Location.ofName(leader.shelf().folder(), found.name()));
             if (oldest.filter(at -> at.step().compareTo(manifest.base().name()) > 0)
                     .isPresent()) {
@@ -230,6 +235,7 @@ final class FolderCheck {
         checkedSlot = readBack.slot();
         Set<String> asked = new TreeSet<>(suspects);
         asked.addAll(flawed);
+        long receiptMillis = Math.max(seenMillis, node.archivedUntil());
         takeInventory(errand, inventory -> {
             earlier.values().removeIf(each -> !inventory.keeps(each.neededBy()));
             List<ArchivedObject> named = earlier.values().stream()
@@ -250,13 +256,29 @@ final class FolderCheck {
                                 && found.reading.faults().isEmpty()) {
                             judge.accept(List.of());
                         } else {
-                            errand.call(
-                                    found::flaws,
-                                    all -> leader.confirm(
-                                            () -> errand.whileLeading(() -> judge.accept(all)), errand::fail));
+                            errand.call(found::flaws, all -> confirm(all, receiptMillis, judge, () -> check(mendings)));
                         }
                     }));
         });
+    }
+
+    /**
+     * Makes sure that no other leader has let these objects expire. This node's registry may lack the receipts that allowed it.
+     *
+     * @param receiptMillis the newest receipt of which the check knew
+     */
+    private void confirm(List<Flaw> found, long receiptMillis, Consumer<List<Flaw>> judge, Runnable checkAgain) {
+        Runnable barrier = () -> leader.confirm(() -> errand.whileLeading(() -> judge.accept(found)), errand::fail);
+        if (receiptMillis >= node.keptFromMillis(Long.MAX_VALUE)
+                || found.stream().noneMatch(flaw -> flaw.use() == Use.EARLIER)) {
+            barrier.run();
+            return;
+        }
+        errand.call(
+                node.receiptBefore(leader.shelf().folder(), GroupName.METADATA.groupId(), Long.MAX_VALUE), newest -> {
+                    seenMillis = newest.map(Receipted::newestMillis).orElse(0L);
+                    (seenMillis > receiptMillis ? checkAgain : barrier).run();
+                });
     }
 
     private void endTroubleOfReads(Comparison found) {

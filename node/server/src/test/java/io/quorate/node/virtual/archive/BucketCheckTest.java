@@ -19,12 +19,14 @@ import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.server.features.Plugins;
 import io.quorate.node.testing.MemoryBucket;
 import io.quorate.node.virtual.ArchivedCluster;
 import io.quorate.node.virtual.KeyedTopic;
 import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualNode;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -307,6 +309,31 @@ class BucketCheckTest {
         checked.restart(node -> node.keepMillis = 3_600_000);
         checked.runOnePass();
         assertEquals(List.of(), checked.status().findings(), "expired objects are no loss");
+    }
+
+    @Test
+    @DisplayName(
+            "takes no expired object for a loss, although the new leader's registry is older than the time that is kept")
+    void staleRegistry() {
+        checked = new CheckedBucket(3, CheckedBucket.QUICK, TopicSettings.DEFAULT, 4_000);
+        cluster = checked.cluster;
+        VirtualNode stale = cluster.lastingLeader(TABLE);
+        String key = fill();
+        cluster.network().isolate(stale.id());
+        cluster.run(3_000);
+        checked.write(70);
+        cluster.trim(TABLE, 100).value();
+        checked.topic.await("the deletion", () -> !checked.bucket.objects.containsKey(key));
+
+        cluster.network()
+                .dropTo((to, message) -> to.equals(stale.id())
+                        && message instanceof PeerMessage.ForGroup envelope
+                        && envelope.groupId() == 0);
+        cluster.network().heal(stale.id());
+        checked.topic.await("its leadership", () -> cluster.leader(TABLE).equals(stale));
+        checked.runOnePass();
+
+        assertEquals(List.of(), stale.api().view().ofServices().getArchive().getDamageList());
     }
 
     @Test
