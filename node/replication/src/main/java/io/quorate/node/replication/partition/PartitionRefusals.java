@@ -296,7 +296,7 @@ public final class PartitionRefusals {
         return Refusal.of(
                         Reason.OVERLOADED,
                         "compaction has not indexed the keys of the archived records of " + group.label()
-                                + " yet; ask again later")
+                                + " yet; it waits until they are older than min.compaction.lag.ms; ask again later, or lower that")
                 .retryAfter(SHORTAGE_RETRY_MILLIS);
     }
 

@@ -93,15 +93,17 @@ public final class TieringPolicy {
         Predicate<Pack> moves = pack -> pack.isLocal()
                 ? pack.nextOffset() <= until
                 : pack.location().orElseThrow().folder() != folder;
-        long logUntil = isCompacted ? 0 : until;
+        // A younger record in a verbatim pack would hold up sweeps and look-ups, so a compacted topic stops at the lost
+        // floor.
+        long logUntil = isCompacted ? leastFloor : until;
         boolean rises = Math.max(logUntil, leastFloor) > replica.keepFromOffset()
                 && compaction.stream().allMatch(settings -> settings.minLagMillis() > 0);
         // The question costs each new leader a manifest, so an idle partition does not ask.
         Optional<Move> move = rises || held.stream().anyMatch(moves)
-                ? archived()
-                        .flatMap(archived -> (rises ? raise(archived, logUntil, leastFloor) : Optional.<Move>empty())
-                                .or(() -> relocate(
-                                        archived, held.stream().filter(moves).toList())))
+                ? archived().flatMap(archived -> (rises
+                                ? raise(archived, logUntil, isCompacted ? 0 : leastFloor)
+                                : Optional.<Move>empty())
+                        .or(() -> relocate(archived, held.stream().filter(moves).toList())))
                 : Optional.empty();
         if (move.isEmpty()
                 && tiering.isPresent()
