@@ -229,6 +229,7 @@ final class RehearseVerb extends Verb {
                     "no receipt covers the restored time, so partitions may lack records, and transactions may be torn");
         }
         restore.behind().forEach(partition -> report.warn(partition.label() + " is known to be behind"));
+        restore.doubts().forEach(report::warn);
         restore.users().doubts().forEach(report::warn);
         restore.replaced().forEach(fault -> report.warn("other objects had the records of " + fault));
         long neededBytes = SPARE_BYTES

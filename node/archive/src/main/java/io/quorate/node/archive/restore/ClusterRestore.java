@@ -116,7 +116,7 @@ public final class ClusterRestore {
                             String.valueOf(ofUsers.get().getMessage())));
         }
         if (!losses.isEmpty() && !(request.reach().acceptsLoss() && holdings.hasRegistry())) {
-            throw holdings.refusal(losses, ofUsers.isEmpty());
+            throw holdings.refusal(losses, ofUsers.isEmpty(), any -> true);
         }
         doubts = point.doubts();
         users = RestoredUsers.choose(histories, histories.of(latest), newest, request.usersFrom());

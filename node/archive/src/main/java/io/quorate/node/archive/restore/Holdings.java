@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -165,10 +166,10 @@ public final class Holdings {
     }
 
     /** @param offersTimes false if each time would have a loss */
-    public RecoveryRefusedException refusal(List<Loss> losses, boolean offersTimes) {
+    public RecoveryRefusedException refusal(List<Loss> losses, boolean offersTimes, Predicate<RestorePoint> isUseful) {
         List<String> cures = new ArrayList<>(List.of("bring back the objects, which `quorate archive verify` names"));
         if (offersTimes) {
-            wholeTimes()
+            wholeTimes(isUseful)
                     .forEach(millis ->
                             cures.add("restore with --at " + Instant.ofEpochMilli(millis) + ", which is whole"));
         }
@@ -187,7 +188,7 @@ public final class Holdings {
     }
 
     /** A time before all losses, and one after them. Each is tried, because other objects may be gone too. */
-    private List<Long> wholeTimes() {
+    private List<Long> wholeTimes(Predicate<RestorePoint> isUseful) {
         Folder folder = point.folder();
         long before = losses().stream().mapToLong(Loss::sinceMillis).reduce(point.millis(), Math::min) - 1;
         long after = point.losses().stream()
@@ -202,15 +203,16 @@ public final class Holdings {
         return Stream.of(
                         Stream.of(before, before - Receipt.SKEW_MILLIS, receipted),
                         Stream.of(after, folder.untilMillis()))
-                .flatMap(times -> times.filter(this::isWhole).findFirst().stream())
+                .flatMap(times -> times.filter(millis -> isWhole(millis, isUseful)).findFirst().stream())
                 .distinct()
                 .toList();
     }
 
-    private boolean isWhole(long millis) {
+    private boolean isWhole(long millis, Predicate<RestorePoint> isUseful) {
         try {
             return millis != point.millis()
-                    && Intact.read(() -> point.wholeAt(millis).map(other -> new Holdings(other, readBytes)))
+                    && Intact.read(() ->
+                                    point.wholeAt(millis).filter(isUseful).map(other -> new Holdings(other, readBytes)))
                             .flatMap(other -> other)
                             .filter(other ->
                                     other.hasRegistry() && other.losses().isEmpty())

@@ -713,4 +713,23 @@ class TopicRestoreTest {
         String later = ask(COPY.topic(), 0, true).value().plan().toString();
         assertTrue(later.contains("offsets: 7,"), later);
     }
+
+    @Test
+    @DisplayName(
+            "that has lost a pack offers no time at which the topic did not exist, although its records are that old")
+    void noTimeBeforeTopic() {
+        createWithFullPacks();
+        restore(COPY, 0);
+        archived.awaitReceipt();
+        ArchivedLog log =
+                archived.log(VirtualCluster.marks(cluster.leader(COPY), COPY).groupId());
+        bucket.objects.remove(log.shelf()
+                .keyOfPack(log.newestManifest().base().packs().get(0).location().orElseThrow()));
+
+        String refusal = ask(new TopicRestore.Request(COPY.topic(), "third", 0, TopicSettings.Change.NONE, true))
+                .refusal()
+                .message();
+
+        assertTrue(refusal.contains("--accept-loss") && !refusal.contains("--at"), refusal);
+    }
 }

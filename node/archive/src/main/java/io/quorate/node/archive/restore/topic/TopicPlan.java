@@ -139,7 +139,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         RestorePoint point = holdings.point();
         List<Loss> losses = holdings.losses();
         if (!losses.isEmpty() && !request.acceptsLoss()) {
-            throw holdings.refusal(losses, !found.isDeleted());
+            throw holdings.refusal(losses, !found.isDeleted(), other -> serves(other, found.topic()));
         }
         if (losses.size() > MAX_LOSSES) {
             throw new RecoveryRefusedException(
@@ -211,6 +211,12 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                         source.earlierPartitionCounts()),
                 restore.build(),
                 sentences);
+    }
+
+    /** The records of a restored topic are older than the topic itself. */
+    private static boolean serves(RestorePoint point, TopicState topic) {
+        return point.registry().nameOf(topic.partitions().get(0).groupId()).isPresent()
+                && point.registry().restores().unfinished(topic.name()).isEmpty();
     }
 
     /** Empty if the deletion has recorded where each partition ends. */
