@@ -256,7 +256,7 @@ final class FolderCheck {
                                 && found.reading.faults().isEmpty()) {
                             judge.accept(List.of());
                         } else {
-                            errand.call(found::flaws, all -> confirm(all, receiptMillis, judge, () -> check(mendings)));
+                            errand.call(found::flaws, all -> confirm(all, receiptMillis, mendings, judge));
                         }
                     }));
         });
@@ -267,7 +267,7 @@ final class FolderCheck {
      *
      * @param receiptMillis the newest receipt of which the check knew
      */
-    private void confirm(List<Flaw> found, long receiptMillis, Consumer<List<Flaw>> judge, Runnable checkAgain) {
+    private void confirm(List<Flaw> found, long receiptMillis, int mendings, Consumer<List<Flaw>> judge) {
         Runnable barrier = () -> leader.confirm(() -> errand.whileLeading(() -> judge.accept(found)), errand::fail);
         if (receiptMillis >= node.keptFromMillis(Long.MAX_VALUE)
                 || found.stream().noneMatch(flaw -> flaw.use() == Use.EARLIER)) {
@@ -276,8 +276,13 @@ final class FolderCheck {
         }
         errand.call(
                 node.receiptBefore(leader.shelf().folder(), GroupName.METADATA.groupId(), Long.MAX_VALUE), newest -> {
-                    seenMillis = newest.map(Receipted::newestMillis).orElse(0L);
-                    (seenMillis > receiptMillis ? checkAgain : barrier).run();
+                    seenMillis = newest.map(Receipted::newestMillis).orElse(seenMillis);
+                    // Only once, because a slow check would find a newer receipt each time.
+                    if (seenMillis > receiptMillis && mendings == 0) {
+                        check(1);
+                    } else {
+                        barrier.run();
+                    }
                 });
     }
 

@@ -296,7 +296,7 @@ public final class PartitionRefusals {
         return Refusal.of(
                         Reason.OVERLOADED,
                         "compaction has not indexed the keys of the archived records of " + group.label()
-                                + " yet; it waits until they are older than min.compaction.lag.ms; ask again later, or lower that")
+                                + "  yet; ask again later; if the topic has a min.compaction.lag.ms, that must pass first")
                 .retryAfter(SHORTAGE_RETRY_MILLIS);
     }
 

@@ -93,16 +93,15 @@ public final class TieringPolicy {
         Predicate<Pack> moves = pack -> pack.isLocal()
                 ? pack.nextOffset() <= until
                 : pack.location().orElseThrow().folder() != folder;
-        // A younger record in a verbatim pack would hold up sweeps and look-ups, so a compacted topic stops at the lost
-        // floor.
-        long logUntil = isCompacted ? leastFloor : until;
-        boolean rises = Math.max(logUntil, leastFloor) > replica.keepFromOffset()
+
+        boolean rises = Math.max(isCompacted ? 0 : until, leastFloor) > replica.keepFromOffset()
                 && compaction.stream().allMatch(settings -> settings.minLagMillis() > 0);
         // The question costs each new leader a manifest, so an idle partition does not ask.
         Optional<Move> move = rises || held.stream().anyMatch(moves)
-                ? archived().flatMap(archived -> (rises
-                                ? raise(archived, logUntil, isCompacted ? 0 : leastFloor)
-                                : Optional.<Move>empty())
+                ? archived().flatMap(archived -> Optional.of(archived)
+                        .filter(any -> rises)
+                        .flatMap(any ->
+                                isCompacted ? raiseExactly(archived, leastFloor) : raise(archived, until, leastFloor))
                         .or(() -> relocate(archived, held.stream().filter(moves).toList())))
                 : Optional.empty();
         if (move.isEmpty()
@@ -158,6 +157,13 @@ public final class TieringPolicy {
                         replica.appliedIndex(),
                         0,
                         replica.context().time().earliestMillis()));
+    }
+
+    /** A verbatim pack holds up sweeps and look-ups until its records are old. So it is taken only if the lost base reached as far. */
+    private Optional<Move> raiseExactly(Manifest archived, long floor) {
+        return archived.packs().stream().anyMatch(pack -> pack.nextOffset() == floor)
+                ? raise(archived, floor, floor)
+                : Optional.empty();
     }
 
     private Optional<Move> raise(Manifest archived, long until, long leastFloor) {

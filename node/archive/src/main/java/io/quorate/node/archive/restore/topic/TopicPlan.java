@@ -189,7 +189,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         }
         if (request.atMillis() == 0 && !found.isDeleted() && point.partitionsWithMore() > 0) {
             sentences.add("the archive goes on after that time in " + point.partitionsWithMore()
-                    + " of the partitions; a later --at with --past-receipt takes that too");
+                    + " of the partitions; a restore to a later time takes that too");
         }
         if (!lacking.isEmpty()) {
             sentences.add("the archive has nothing of " + lacking.size() + " of the partitions, such as "
