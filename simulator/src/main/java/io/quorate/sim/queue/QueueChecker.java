@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Brings the applied entries of all nodes to the oracles, and checks the things that span groups: room and dead letters. */
 final class QueueChecker {
+    /** The letter of a letter has these headers twice, and the last ones count. */
     private static final Pattern LETTER = Pattern.compile(
-            "quorate.dead.topic=(.+)quorate.dead.partition=(\\d+)quorate.dead.offset=(\\d+)quorate.dead.group=(.+)quorate.dead.reason");
+            "(?s).*quorate.dead.topic=(.+)quorate.dead.partition=(\\d+)quorate.dead.offset=(\\d+)quorate.dead.group=(.+)quorate.dead.reason");
 
     private record Letter(String topic, int partition, long offset, String queue) {}
 
@@ -164,7 +165,7 @@ final class QueueChecker {
 
     private void noteIfLetter(TableOracle.Written record) {
         Matcher found = LETTER.matcher(record.headers());
-        if (found.find()) {
+        if (found.lookingAt()) {
             letters.add(new Letter(
                     found.group(1), Integer.parseInt(found.group(2)), Long.parseLong(found.group(3)), found.group(4)));
         }
