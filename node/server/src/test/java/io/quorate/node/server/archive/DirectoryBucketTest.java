@@ -4,6 +4,7 @@ package io.quorate.node.server.archive;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.io.Disk;
@@ -13,6 +14,7 @@ import io.quorate.node.config.ArchiveConfig;
 import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.Bucket;
+import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.DirectoryBucket;
 import io.quorate.node.testing.BucketContract;
 import java.io.IOException;
@@ -63,6 +65,17 @@ class DirectoryBucketTest extends BucketContract {
         assertFails(Kind.ABSENT, () -> bucket.copy("a/object", "a/copy"));
         assertFails(Kind.ABSENT, () -> bucket.delete(List.of("a/object")));
         assertFalse(Files.exists(root.resolve("mount")));
+    }
+
+    @Test
+    @DisplayName("that does not exist names no object in the error of a list of its root")
+    void unmountedRoot() {
+        Path mount = root.resolve("mount");
+
+        assertEquals(
+                "cannot list in " + mount + ": the directory does not exist; create or mount it",
+                assertThrows(BucketException.class, () -> at(mount).list("", ""))
+                        .getMessage());
     }
 
     @Test
