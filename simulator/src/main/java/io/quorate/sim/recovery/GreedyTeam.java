@@ -3,6 +3,7 @@ package io.quorate.sim.recovery;
 
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.api.AppendListener;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -22,7 +23,9 @@ import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.transactions.api.TransactionApi;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
+import io.quorate.sim.check.HeldIds;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.UncheckedNode;
@@ -42,6 +45,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
@@ -81,6 +85,11 @@ public final class GreedyTeam {
     /** The acknowledged requests of the greedy team, by kind and coordinator. The registry counts as the first. */
     private final Map<Limit, long[]> taken = new EnumMap<>(Limit.class);
 
+    private final HeldIds ids = new HeldIds();
+
+    /** The group ids of the coordinators of transactions. */
+    private final Set<Long> coordinators = new TreeSet<>();
+
     private final Set<Limit> refused = EnumSet.noneOf(Limit.class);
     private final Map<List<Long>, Payload> snapshots = new LinkedHashMap<>();
 
@@ -88,9 +97,6 @@ public final class GreedyTeam {
     private final boolean fillsQuietly;
 
     private long names;
-    /** When the greedy team began. */
-    private long beganMillis;
-
     private long sent;
     private long served;
 
@@ -134,6 +140,13 @@ public final class GreedyTeam {
                             usual.pageRanges()));
             node.observe(new ReplicaObserver() {
                 @Override
+                public void onApplied(long groupId, LogEntry entry) {
+                    if (coordinators.contains(groupId)) {
+                        ids.onApplied(entry);
+                    }
+                }
+
+                @Override
                 public void onSnapshot(long groupId, EntryId last, Payload state) {
                     Payload first = snapshots.putIfAbsent(List.of(groupId, last.index()), state);
                     if (first != null && !first.equals(state)) {
@@ -154,7 +167,6 @@ public final class GreedyTeam {
     private Figures run() {
         cluster.nodes.forEach(UncheckedNode::start);
         found();
-        beganMillis = cluster.time.nowMillis();
         cluster.await("the limit of bytes", () -> {
             work(4);
             return refused.contains(Limit.STORED_BYTES) || (fillsQuietly && storedBytes() > MAX_BYTES / 2);
@@ -172,7 +184,7 @@ public final class GreedyTeam {
         limits.keySet().forEach(limit -> stopped.put(limit, sum(limit)));
         work(20);
         stopped.forEach((limit, amount) -> Violation.require(
-                sum(limit) == amount || mayBeForgotten(limit),
+                sum(limit) == amount || (limit == Limit.TRANSACTIONAL_IDS && ids.hasMadeRoom(GREEDY)),
                 Invariant.WITHIN_ITS_LIMITS,
                 "%s grow beyond %s",
                 limit,
@@ -220,6 +232,12 @@ public final class GreedyTeam {
                             && registry.access().namespaces().all().size() == 2)
                     .isPresent();
         });
+        cluster.registry()
+                .orElseThrow()
+                .topic(InternalTopic.TRANSACTIONS.topic())
+                .orElseThrow()
+                .partitions()
+                .forEach(partition -> coordinators.add(partition.groupId()));
         taken(Limit.REPLICAS)[0] = 3;
         cluster.pass(3_000);
     }
@@ -262,9 +280,9 @@ public final class GreedyTeam {
                 name,
                 result -> result.ifOkOrElse(
                         done -> {
-                            count(kind, place);
+                            count(kind, place, name);
                             if (kind == Limit.GROUPS) {
-                                count(Limit.OFFSETS, place);
+                                count(Limit.OFFSETS, place, name);
                             }
                         },
                         refusal -> {
@@ -274,21 +292,16 @@ public final class GreedyTeam {
                         }));
     }
 
-    private void count(Limit kind, int place) {
-        long held = ++taken(kind)[place];
+    private void count(Limit kind, int place, String name) {
+        taken(kind)[place]++;
+        long held = kind == Limit.TRANSACTIONAL_IDS ? ids.onGranted(name, place) : taken(kind)[place];
         // Without a limit, new transactional ids push out the team's older ones.
         long most = limits.getOrDefault(kind, kind == Limit.GROUPS ? TABLE * 3 / 4 : Long.MAX_VALUE);
-        if (kind != Limit.STORED_BYTES && held > most && !mayBeForgotten(kind)) {
+        if (kind != Limit.STORED_BYTES && held > most) {
             fail(
                     Invariant.WITHIN_ITS_LIMITS,
                     "the greedy team has " + held + " " + kind.label() + " in one place, and may have " + most);
         }
-    }
-
-    /** Once the first transactional ids have rested, new ones take their places. */
-    private boolean mayBeForgotten(Limit kind) {
-        return kind == Limit.TRANSACTIONAL_IDS
-                && cluster.time.nowMillis() - beganMillis >= TransactionApi.MIN_REST_MILLIS;
     }
 
     /** Sends a request of the modest team again and again, until a node serves it. */
