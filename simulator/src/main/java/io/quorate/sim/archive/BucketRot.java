@@ -16,6 +16,7 @@ import io.quorate.v1.ArchiveDamage;
 import io.quorate.v1.ArchiveHarm;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Loses and damages the objects of groups, and compares the status with the truth. It spares the only copy of a record, so the
@@ -117,16 +118,9 @@ final class BucketRot {
                 .flatMap(view -> view.ofServices().getArchive().getDamageList().stream()
                         .filter(fault -> !isOfExpiredFolder(fault, view)))
                 .toList();
-        if (!bucket.hasRotted()) {
-            // With wrong clocks, the nodes disagree about the times that have expired.
-            boolean areClocksRight =
-                    nodes.stream().allMatch(node -> node.clock().isRight());
-            require(
-                    named.stream().allMatch(fault -> fault.getBeforeMs() > 0 && !areClocksRight),
-                    Invariant.DAMAGE_IN_BUCKET_IS_NAMED,
-                    "the bucket is intact, but the status names %s",
-                    named);
-        } else if (silentSinceMillis >= 0 && unrestorable.isPresent()) {
+        checkCauses(named, bucket.everSpoilt(), nodes.stream().allMatch(node -> node.clock()
+                .isRight()));
+        if (bucket.hasRotted() && silentSinceMillis >= 0 && unrestorable.isPresent()) {
             unrestorable = checker.whyNotRestorable();
             long now = clients.time().nowMillis();
             if (unrestorable.isEmpty()
@@ -138,6 +132,24 @@ final class BucketRot {
                     Invariant.DAMAGE_IN_BUCKET_IS_NAMED,
                     "the status names no damage, but %s",
                     unrestorable.orElse(""));
+        }
+    }
+
+    /**
+     * A cause begins with the key of an object or of its group's folder. Rot excuses only the faults of that folder.
+     *
+     * @param areClocksRight if not, the nodes disagree about the times that have expired
+     */
+    static void checkCauses(List<ArchiveDamage> named, Set<String> spoiltKeys, boolean areClocksRight) {
+        for (ArchiveDamage fault : named) {
+            require(
+                    (fault.getBeforeMs() > 0 && !areClocksRight)
+                            || spoiltKeys.stream()
+                                    .map(key -> key.substring(0, key.lastIndexOf('/') + 1))
+                                    .anyMatch(fault.getCause()::startsWith),
+                    Invariant.DAMAGE_IN_BUCKET_IS_NAMED,
+                    "the objects of a group are intact, but the status names %s",
+                    fault);
         }
     }
 

@@ -75,7 +75,10 @@ public final class MachineDisk {
     private int replacements;
 
     private boolean forceFails;
-    private boolean everRotted;
+
+    /** The ids of the groups in whose files something has rotted. */
+    private final Set<Long> rottedGroups = new TreeSet<>();
+
     private boolean everFilled;
 
     /** @param onPowerLost called during the disk operation in which the power fails */
@@ -140,7 +143,7 @@ public final class MachineDisk {
         journal.forget();
         underRepair.clear();
         repaired.clear();
-        everRotted = false;
+        rottedGroups.clear();
         stale = null;
         replacements++;
     }
@@ -267,7 +270,7 @@ public final class MachineDisk {
                 || !current.rot(file, position, bytes, mask)) {
             return Optional.empty();
         }
-        everRotted = true;
+        rottedGroups.add(group);
         return Optional.of(file + " at " + position + (sector ? ", a sector" : ", a bit"));
     }
 
@@ -276,7 +279,7 @@ public final class MachineDisk {
                 || !current.spoil(file, position)) {
             return Optional.empty();
         }
-        everRotted = true;
+        rottedGroups.add(group);
         return Optional.of(file + " at " + position + ", a block that cannot be read");
     }
 
@@ -322,7 +325,9 @@ public final class MachineDisk {
     public void rot(long group, LogEntry entry, Prng where) {
         PlaceOnDisk place = whereIs(group, entry).orElseThrow();
         int position = place.position() + where.nextInt(entry.payload().size());
-        everRotted |= current.rot(place.file(), position, 1, 1 << where.nextInt(8));
+        if (current.rot(place.file(), position, 1, 1 << where.nextInt(8))) {
+            rottedGroups.add(group);
+        }
     }
 
     /** Whether recovery would cope with the damage: it neither mistakes it for the end of the log nor fails. */
@@ -343,7 +348,12 @@ public final class MachineDisk {
     }
 
     public boolean everRotted() {
-        return everRotted;
+        return !rottedGroups.isEmpty();
+    }
+
+    /** Groups share no file that rots, so only this excuses a damaged replica. */
+    public boolean everRotted(long groupId) {
+        return rottedGroups.contains(groupId);
     }
 
     public boolean hasLostPower() {
@@ -398,7 +408,9 @@ public final class MachineDisk {
             Path file = baseOf(groupId).resolve(picked.name());
             boolean rotted = filesOfBase(groupId).contains(picked.name())
                     && current.rot(file, place.nextInt((int) picked.bytes()), 1, 1 << place.nextInt(8));
-            everRotted |= rotted;
+            if (rotted) {
+                rottedGroups.add(groupId);
+            }
             return rotted ? Optional.of(file) : Optional.empty();
         });
     }

@@ -99,7 +99,7 @@ final class NodeObserver implements ReplicaObserver {
         }
         world.verdict().judge(() -> world.checker().onQuarantined(member, groupId));
         world.verdict().judge(() -> {
-            if (!disk.everRotted()) {
+            if (!disk.everRotted(groupId)) {
                 throw new Violation(
                         Invariant.FORCED_IS_RECOVERABLE, id + " found damage where nothing has rotted: " + damage);
             }

@@ -180,6 +180,11 @@ public final class SimulatedBucket {
         return everSpoilt.contains(key);
     }
 
+    /** The keys of all objects that were lost or damaged in this run. */
+    public Set<String> everSpoilt() {
+        return Collections.unmodifiableSet(everSpoilt);
+    }
+
     /** Whether any object was lost or damaged in this run. */
     public boolean hasRotted() {
         return !everSpoilt.isEmpty();

@@ -211,7 +211,7 @@ public final class SimulatedReader {
                     .require(
                             (!consistency.isLinearizable() || refusal.reason() != Reason.BEYOND_TAIL)
                                     && (refusal.reason() != Reason.CORRUPT_REPLICA
-                                            || port.node().disk().everRotted())
+                                            || port.node().disk().everRotted(partition.groupId()))
                                     && (refusal.reason() != Reason.ARCHIVE_UNAVAILABLE
                                             || port.node()
                                                     .bucket()
