@@ -5,6 +5,7 @@ import io.quorate.node.api.LostRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -13,8 +14,14 @@ import java.util.TreeSet;
 public final class GivenUp {
     private final Set<Long> damaged = new TreeSet<>();
 
-    /** By group id: see {@link #occasions}. */
-    private final Map<Long, Integer> occasions = new TreeMap<>();
+    /** Rises with each occasion and each request. */
+    private long moment;
+
+    /** By group id: the last moment at which it has given up entries. */
+    private final Map<Long, Long> occasions = new TreeMap<>();
+
+    /** By group id: the moments of the requests whose outcome nobody knows. */
+    private final Map<Long, NavigableSet<Long>> inDoubt = new TreeMap<>();
 
     /** By group id. */
     private final Map<Long, List<LostRecords>> losses = new TreeMap<>();
@@ -27,16 +34,26 @@ public final class GivenUp {
         damaged.add(groupId);
     }
 
-    /** The operator has sent {@code accept-loss}, and may get no answer. */
-    public void onAsked(long groupId) {
+    /**
+     * A node gets {@code accept-loss}. It may crash after it has given up entries, and before an observer hears of them.
+     *
+     * @return run it once an answer has told the outcome
+     */
+    public Runnable onAsked(long groupId) {
+        long asked = ++moment;
         if (damaged.contains(groupId)) {
-            occasions.merge(groupId, 1, Integer::sum);
+            inDoubt(groupId).add(asked);
         }
+        return () -> inDoubt(groupId).remove(asked);
+    }
+
+    private NavigableSet<Long> inDoubt(long groupId) {
+        return inDoubt.computeIfAbsent(groupId, first -> new TreeSet<>());
     }
 
     public void onAccepted(long groupId, LostRecords lost) {
         losses.computeIfAbsent(groupId, first -> new ArrayList<>()).add(lost);
-        occasions.merge(groupId, 1, Integer::sum);
+        occasions.put(groupId, ++moment);
     }
 
     /** One copy has got a substitute for an entry of its lost journal. */
@@ -44,16 +61,20 @@ public final class GivenUp {
         salvaged.computeIfAbsent(groupId, first -> new ArrayList<>()).add(lost);
     }
 
-    /** A command on a stopped node lets the group go on from a copy that may have lost its journal. */
-    public void onAcceptedOffline(long groupId) {
-        onAsked(groupId);
+    /** The only copy has lost its journal, and goes on at once. Its log may lack its end, also if it has no substitute. */
+    public void onOnlyJournalLost(long groupId) {
+        occasions.put(groupId, ++moment);
+        acceptSalvaged(groupId);
+    }
+
+    private void acceptSalvaged(long groupId) {
         salvaged.getOrDefault(groupId, List.of()).forEach(lost -> onAccepted(groupId, lost));
         salvaged.remove(groupId);
     }
 
     /** @param announced by group id, if the plan calls the best log damaged: its offsets from the first damage on */
     public void onRecovery(Map<Long, LostRecords> announced) {
-        damaged.forEach(this::onAcceptedOffline);
+        damaged.forEach(this::acceptSalvaged);
         announced.forEach((groupId, lost) -> {
             if (damaged.contains(groupId)) {
                 onAccepted(groupId, lost);
@@ -63,13 +84,28 @@ public final class GivenUp {
 
     /** A partition of a restored topic has the losses of its source. */
     public void onRestored(long sourceId, long groupId) {
-        occasions.put(groupId, occasions(sourceId));
+        occasions.put(groupId, occasions.getOrDefault(sourceId, 0L));
+        inDoubt(groupId).addAll(inDoubt(sourceId));
         losses.getOrDefault(sourceId, List.of()).forEach(lost -> onAccepted(groupId, lost));
     }
 
-    /** Counts the moments at which the group may have given up entries. None of them has taken an entry that came later. */
-    public int occasions(long groupId) {
-        return occasions.getOrDefault(groupId, 0);
+    /** The present moment, for {@link #mayHaveLostSince}. A loss takes no entry that came after it. */
+    public long moment() {
+        return moment;
+    }
+
+    public boolean mayHaveLostSince(long groupId, long earlierMoment) {
+        return occasions.getOrDefault(groupId, 0L) > earlierMoment
+                || inDoubt(groupId).higher(earlierMoment) != null;
+    }
+
+    public boolean mayHaveLost(long groupId) {
+        return mayHaveLostSince(groupId, 0);
+    }
+
+    /** Whether an empty record may stand at this offset. The offsets of a request in doubt are unknown. */
+    public boolean mayHaveLostAt(long groupId, long offset) {
+        return has(groupId, offset, offset + 1) || !inDoubt(groupId).isEmpty();
     }
 
     /** Whether the group is known to have given up entries. */

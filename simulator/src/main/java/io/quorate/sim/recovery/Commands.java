@@ -16,6 +16,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.feature.Feature;
 import io.quorate.raft.log.NodeId;
+import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -202,14 +203,24 @@ final class Commands {
                 .filter(node -> !node.hasDirectory())
                 .map(UncheckedNode::id)
                 .collect(Collectors.toCollection(TreeSet::new));
-        cluster.givenUp.onAsked(partition.groupId());
-        this.<LostRecords>send(
-                "accept the loss of " + partition,
-                RareState.OPERATOR_ACCEPTED_LOSS,
-                (node, answer) -> node.acceptLoss(partition, gone, result -> {
-                    result.ifOkOrElse(lost -> {}, refusal -> noteAdvice(partition, refusal.message()));
-                    answer.accept(result);
-                }));
+        this.<LostRecords>send("accept the loss of " + partition, RareState.OPERATOR_ACCEPTED_LOSS, (node, answer) -> {
+            Consumer<Result<LostRecords>> noteOutcome = onLossAsked(cluster.givenUp, partition.groupId());
+            node.acceptLoss(partition, gone, result -> {
+                noteOutcome.accept(result);
+                result.ifOkOrElse(lost -> {}, refusal -> noteAdvice(partition, refusal.message()));
+                answer.accept(result);
+            });
+        });
+    }
+
+    /** The result takes the node's answer. An observer hears of an accepted loss, and a refusal says if it leaves a doubt. */
+    static Consumer<Result<LostRecords>> onLossAsked(GivenUp givenUp, long groupId) {
+        Runnable endDoubt = givenUp.onAsked(groupId);
+        return result -> result.ifOkOrElse(lost -> endDoubt.run(), refusal -> {
+            if (!refusal.message().contains("may have been given up already")) {
+                endDoubt.run();
+            }
+        });
     }
 
     private void noteAdvice(TopicPartition partition, String refusal) {

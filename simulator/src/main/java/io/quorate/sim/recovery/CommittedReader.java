@@ -184,7 +184,7 @@ final class CommittedReader {
     }
 
     private Read checkKept(SortedMap<Long, Payload> promised, Read log) {
-        if (cluster.givenUp.occasions(clients.partition().groupId()) > 0) {
+        if (cluster.givenUp.mayHaveLost(clients.partition().groupId())) {
             log.batches().stream().filter(KeyedRecords::isLoss).forEach(losses::add);
         }
         promised.entrySet().removeIf(record -> isExcused(record.getKey(), record.getValue()));

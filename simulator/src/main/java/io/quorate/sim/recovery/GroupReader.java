@@ -36,7 +36,7 @@ final class GroupReader {
     private final Set<Payload> processed = new LinkedHashSet<>();
 
     /** The offsets that a read has passed, because they were trimmed or compacted. */
-    private record Hole(long from, StoredBatch next, int life, int occasionsOfLoss) {}
+    private record Hole(long from, StoredBatch next, int life, long moment) {}
 
     private final List<Hole> holes = new ArrayList<>();
 
@@ -73,10 +73,10 @@ final class GroupReader {
         long position = from instanceof ReadSpec.From.Offset at ? at.offset() : 0;
         for (StoredBatch entry : entries) {
             if (entry.baseOffset() > position && (position == 0 || clients.isCompacted())) {
-                holes.add(new Hole(position, entry, clients.history().life(), occasionsOfLoss()));
+                holes.add(new Hole(position, entry, clients.history().life(), cluster.givenUp.moment()));
             }
             if (KeyedRecords.isLoss(entry)) {
-                losses.add(new Hole(position, entry, clients.history().life(), occasionsOfLoss()));
+                losses.add(new Hole(position, entry, clients.history().life(), cluster.givenUp.moment()));
             }
             processed.add(entry.payload());
             position = entry.nextOffset();
@@ -145,14 +145,10 @@ final class GroupReader {
     /** Whether no replica could drop the record when the group passed it. After a later break or loss, the log does not tell. */
     private boolean wasLatestValue(StoredBatch batch, Hole hole, List<StoredBatch> log) {
         return hole.life() == clients.history().life()
-                && hole.occasionsOfLoss() == occasionsOfLoss()
+                && !cluster.givenUp.mayHaveLostSince(clients.partition().groupId(), hole.moment())
                 && !transactions.hasWritten(batch.payload())
                 && !TableOracle.recordsOf(batch).get(0).isTombstone()
                 && !KeyedRecords.mayBeGone(batch.baseOffset(), batch.payload(), log, 0);
-    }
-
-    private int occasionsOfLoss() {
-        return cluster.givenUp.occasions(clients.partition().groupId());
     }
 
     /** @param log read after the offset was fetched */

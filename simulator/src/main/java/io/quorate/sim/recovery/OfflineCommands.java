@@ -238,7 +238,7 @@ final class OfflineCommands {
         for (long groupId : voters.partitions()) {
             cluster.givenUp.onDamaged(groupId);
             if (voters.hasBeenOnlyVoter(node, groupId)) {
-                cluster.givenUp.onAcceptedOffline(groupId);
+                cluster.givenUp.onOnlyJournalLost(groupId);
             }
         }
         for (PartitionClients partition : clients.present()) {

@@ -145,7 +145,7 @@ public final class OperatorRun {
                         .distinct()
                         .toList(),
                 KeyedRecords::isCompacted,
-                groupId -> cluster.givenUp.occasions(groupId) > 0);
+                cluster.givenUp::mayHaveLost);
         queues = Optional.of(new QueueClients(world, false, 0, prng));
     }
 

@@ -4,6 +4,7 @@ package io.quorate.sim.recovery;
 import io.quorate.node.NodeRuntime;
 import io.quorate.node.api.AppendListener;
 import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ReadConsistency;
@@ -247,6 +248,18 @@ final class PartitionClients {
     boolean checkReader(UncheckedCluster cluster, List<StoredBatch> log) {
         Result<List<StoredBatch>> resumed = ask(cluster, cluster.nodes, position());
         boolean isWarned = resumed.isRefusedAs(Reason.HISTORY_CHANGED);
+        long generation = cluster.nodes.stream()
+                .flatMap(node -> node.replica(partition.groupId()).stream())
+                .mapToLong(replica -> replica.raft().term())
+                .reduce(0, Math::max);
+        checkWarning(isWarned, log, generation);
+        seen.clear();
+        pauses = false;
+        return isWarned;
+    }
+
+    /** @param generation the highest of any replica */
+    void checkWarning(boolean isWarned, List<StoredBatch> log, long generation) {
         NavigableMap<Long, StoredBatch> stored = new TreeMap<>();
         log.forEach(entry -> stored.put(entry.baseOffset(), entry));
         long firstStored = log.isEmpty() ? 0 : log.get(0).baseOffset();
@@ -261,16 +274,16 @@ final class PartitionClients {
                         .isEmpty());
         boolean isUnchanged = seen.stream()
                 .allMatch(entry -> entry.equals(stored.get(entry.baseOffset())) || isSurelyCompacted(entry, stored));
+        // A trim or compaction can hide on which side of a break the reader was. Without a break, they excuse no
+        // warning.
+        boolean hasHadBreak = history.life() > 0 || Breaks.lieBetween(0, generation);
         Violation.require(
-                isWarned ? !isUnchanged || first > 0 : !hasLost,
+                isWarned ? hasHadBreak && (!isUnchanged || first > 0) : !hasLost,
                 Invariant.READER_IS_WARNED,
                 "a reader of %s at %s %s",
                 partition,
                 position(),
                 isWarned ? "is warned without a reason" : "crosses a break unwarned");
-        seen.clear();
-        pauses = false;
-        return isWarned;
     }
 
     /** The record is gone, and the one before its place does not show that another history has given its offset again. */

@@ -17,7 +17,7 @@ final class WrittenTransaction {
         final Payload batch;
         private final int life;
         private final GivenUp givenUp;
-        private final int occasionsOfLoss;
+        private final long beganMoment;
 
         /** Negative until the record is acknowledged. */
         long offset = -1;
@@ -27,12 +27,12 @@ final class WrittenTransaction {
             this.batch = batch;
             this.life = target.history().life();
             this.givenUp = givenUp;
-            this.occasionsOfLoss = givenUp.occasions(target.partition().groupId());
+            this.beganMoment = givenUp.moment();
         }
 
         /** Whether a loss has come since the transaction began. It can take the marker that begins or ends this part. */
         boolean mayLackMarker() {
-            return occasionsOfLoss != givenUp.occasions(target.partition().groupId());
+            return givenUp.mayHaveLostSince(target.partition().groupId(), beganMoment);
         }
 
         boolean isBeforeRestore() {

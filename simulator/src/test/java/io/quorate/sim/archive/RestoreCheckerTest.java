@@ -83,7 +83,7 @@ class RestoreCheckerTest {
         givenUp.onSalvaged(GROUP, new LostRecords(OFFSET, OFFSET + 1));
         assertFalse(checker.matches(GROUP, substitute(1, 3, 1_000), written(1, 1)));
 
-        givenUp.onAcceptedOffline(GROUP);
+        givenUp.onOnlyJournalLost(GROUP);
 
         assertTrue(checker.matches(GROUP, substitute(1, 3, 1_000), written(1, 1)));
         assertFalse(checker.matches(GROUP, substitute(2, 3, 1_000), written(2, 1)));

@@ -8,9 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.LostEntry;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.partition.LossMarker;
@@ -29,6 +33,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -125,6 +130,87 @@ class OperatorCheckersTest {
         cluster.givenUp.onAsked(GROUP);
 
         assertEquals(2, compare("ab a- ab"));
+    }
+
+    /** Begins a transaction with the record "b", in a partition of which a copy has rotted. */
+    private void beginBesideDamage() {
+        cluster.givenUp.onDamaged(GROUP);
+        Payload record = batch(1, "b").payload();
+        WrittenTransaction transaction = new WrittenTransaction("early", new ProducerEpoch(1, 0));
+        transaction.parts.add(new WrittenTransaction.Part(clients, record, cluster.givenUp));
+        transactions.put(record, transaction);
+    }
+
+    private static Result<LostRecords> refusal(String message) {
+        return new Result.Refused<>(Refusal.of(Refusal.Reason.CHANGE_REFUSED, message));
+    }
+
+    @Test
+    @DisplayName("excuse nothing for a request to accept a loss that was refused, unless the refusal leaves a doubt")
+    void refusedRequest() {
+        beginBesideDamage();
+        Commands.onLossAsked(cluster.givenUp, GROUP).accept(refusal("the replica is not damaged"));
+        assertBreaks(Invariant.ALL_OR_NONE, () -> compare("ab a- ab"));
+        assertFalse(cluster.givenUp.mayHaveLost(GROUP));
+
+        Commands.onLossAsked(cluster.givenUp, GROUP)
+                .accept(refusal("the replica has stopped; the damaged records may have been given up already"));
+
+        assertEquals(2, compare("ab a- ab"));
+    }
+
+    @Test
+    @DisplayName("excuse a transaction that began while a request to accept a loss was under way, once that succeeds")
+    void overtakenRequest() {
+        cluster.givenUp.onDamaged(GROUP);
+        Consumer<Result<LostRecords>> answer = Commands.onLossAsked(cluster.givenUp, GROUP);
+        beginBesideDamage();
+
+        cluster.givenUp.onAccepted(GROUP, new LostRecords(0, 0));
+        answer.accept(new Result.Ok<>(new LostRecords(0, 0)));
+
+        assertEquals(2, compare("ab a- ab"));
+    }
+
+    @Test
+    @DisplayName("excuse nothing for a recovery of a damaged group, unless its plan announces a loss")
+    void intactSurvivor() {
+        beginBesideDamage();
+        cluster.givenUp.onRecovery(Map.of());
+        assertBreaks(Invariant.ALL_OR_NONE, () -> compare("ab a- ab"));
+        assertFalse(cluster.givenUp.mayHaveLost(GROUP));
+
+        cluster.givenUp.onRecovery(Map.of(GROUP, new LostRecords(0, 1)));
+
+        assertEquals(2, compare("ab a- ab"));
+    }
+
+    @Test
+    @DisplayName("let a damaged partition serve empty records only at offsets whose loss was accepted, or is in doubt")
+    void markerWithoutAcceptance() {
+        ClusterClients all = new ClusterClients(cluster, false);
+        TopicPartition partition = clients.partition();
+        cluster.givenUp.onDamaged(GROUP);
+        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(partition, List.of(loss(1))));
+
+        cluster.givenUp.onAccepted(GROUP, new LostRecords(1, 2));
+
+        all.checkMarkers(partition, List.of(batch(0, "a"), loss(1)));
+        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(partition, List.of(loss(2))));
+
+        cluster.givenUp.onAsked(GROUP);
+
+        all.checkMarkers(partition, List.of(loss(2)));
+    }
+
+    @Test
+    @DisplayName("let a trim excuse the warning of a reader only if the partition has had a break")
+    void warningWithoutBreak() {
+        List<StoredBatch> log = List.of(batch(2, "c"));
+        clients.history().onTrimAsked(2);
+
+        assertBreaks(Invariant.READER_IS_WARNED, () -> clients.checkWarning(true, log, 7));
+        clients.checkWarning(true, log, 7 + Breaks.JUMP);
     }
 
     @Test
