@@ -55,9 +55,11 @@
     <!-- true: the output of tests is printed at once, and not only with a failure. -->
     <quorate.test-output>false</quorate.test-output>
     <quorate.test-options/>
+    <quorate.test-heap>-Xms768m -Xmx768m</quorate.test-heap>
+    <!-- These take the least processor time. Only Linux knows the option for large pages. -->
+    <quorate.test-collector>-XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:-PrintWarnings -XX:+UseTransparentHugePages</quorate.test-collector>
     <!-- Most tests end before the optimising compiler pays off, and it takes a processor from them. .mvn/jvm.config switches it
-         off for Maven, too. That would also shrink the code cache. It also makes the serial collector Maven's default, with large
-         pages where Linux has them, because that takes the least processor time. -->
+         off for Maven, too, and gives Maven the same collector. Without the second option, the code cache would shrink. -->
     <quorate.test-compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</quorate.test-compiler>
     <!-- Tests that compute for a minute gain from it, if it inlines little. -->
     <quorate.optimising-compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6</quorate.optimising-compiler>
@@ -616,7 +618,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.5</version>
           <configuration>
-            <argLine>-Xms768m -Xmx768m -XX:+UseSerialGC ${quorate.test-compiler} ${quorate.test-options}</argLine>
+            <argLine>${quorate.test-heap} ${quorate.test-collector} ${quorate.test-compiler} ${quorate.test-options}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>

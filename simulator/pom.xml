@@ -53,8 +53,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Simulated disks live in the heap. Only Linux knows the option for large pages. -->
-          <argLine>-Xms1g -Xmx2g -Xmn640m -XX:MaxDirectMemorySize=768m -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:-PrintWarnings -XX:+UseTransparentHugePages -XX:MetaspaceSize=256m ${quorate.test-compiler} ${quorate.test-options}</argLine>
+          <!-- Simulated disks live in the heap. -->
+          <argLine>-Xms1g -Xmx2g -Xmn640m -XX:MaxDirectMemorySize=768m ${quorate.test-collector} ${quorate.test-compiler} ${quorate.test-options}</argLine>
         </configuration>
       </plugin>
       <plugin>

@@ -69,7 +69,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Little memory outside of the heap, so that TestClusterTest fails if ended nodes keep theirs. -->
-          <argLine>-Xms768m -Xmx768m -XX:MaxDirectMemorySize=192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${quorate.test-options}</argLine>
+          <argLine>${quorate.test-heap} -XX:MaxDirectMemorySize=192m ${quorate.test-collector} ${quorate.test-compiler} ${quorate.test-options}</argLine>
         </configuration>
       </plugin>
       <plugin>

@@ -13,6 +13,7 @@
   <properties>
     <!-- No other module is being built by now, so the tests can use both processors. -->
     <forkCount>2</forkCount>
+    <quorate.side-by-side>false</quorate.side-by-side>
   </properties>
 
   <dependencies>
@@ -80,6 +81,15 @@
   <build>
     <plugins>
       <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <junit.jupiter.execution.parallel.enabled>${quorate.side-by-side}</junit.jupiter.execution.parallel.enabled>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
+      <plugin>
         <groupId>de.thetaphi</groupId>
         <artifactId>forbiddenapis</artifactId>
         <executions>
@@ -103,4 +113,35 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Clusters in virtual time share nothing and compute for minutes. So two classes run at once in one JVM, where both gain
+           from the work of the optimising compiler. -->
+      <id>virtual-time</id>
+      <activation>
+        <property>
+          <name>!suite</name>
+        </property>
+      </activation>
+      <properties>
+        <forkCount>1</forkCount>
+        <quorate.side-by-side>true</quorate.side-by-side>
+        <quorate.test-heap>-Xms1536m -Xmx1536m</quorate.test-heap>
+        <quorate.test-compiler>${quorate.optimising-compiler}</quorate.test-compiler>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A test that is asked for by name may have sockets, and need its JVM for itself. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <quorate.side-by-side>false</quorate.side-by-side>
+      </properties>
+    </profile>
+  </profiles>
 </project>

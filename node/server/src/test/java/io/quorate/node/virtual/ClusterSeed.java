@@ -25,12 +25,12 @@ public final class ClusterSeed
                 AfterAllCallback {
     private static final String PROPERTY = "cluster.seed";
 
-    /** The module's tests run one after the other, so this speaks of the class that runs now. */
-    private static volatile boolean drawn;
+    /** Whether the class that runs on this thread has drawn from the seed. Each class stays on one thread. */
+    private static final ThreadLocal<Boolean> DRAWN = ThreadLocal.withInitial(() -> false);
 
     /** The seed of one source of randomness, such as a node. {@code source} tells the sources apart, below 1,000. */
     public static long of(long source) {
-        drawn = true;
+        DRAWN.set(true);
         return value() * 1_000 + source;
     }
 
@@ -71,11 +71,11 @@ public final class ClusterSeed
 
     @Override
     public void afterAll(ExtensionContext context) {
-        drawn = false;
+        DRAWN.remove();
     }
 
     private static Throwable withSeed(Throwable failure, ExtensionContext context) {
-        if (!drawn || failure instanceof TestAbortedException) {
+        if (!DRAWN.get() || failure instanceof TestAbortedException) {
             return failure;
         }
         String test = context.getRequiredTestClass().getName()

@@ -196,7 +196,7 @@ class SweepTest {
     }
 
     @Test
-    @Tag("scenarios")
+    @Tag("tables")
     @DisplayName("handles a million keys in a heap that is smaller than their hashes")
     void memoryIsFixed(@TempDir Path directory) throws Exception {
         Path output = directory.resolve("output");

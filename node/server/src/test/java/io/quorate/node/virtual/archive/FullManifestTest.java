@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @DisplayName("A manifest with the most packs")
-@Tag("scenarios")
+@Tag("tables")
 class FullManifestTest {
     private static final int PACKS = Manifest.MAX_PACKS;
 

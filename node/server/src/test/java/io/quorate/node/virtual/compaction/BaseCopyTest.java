@@ -315,7 +315,7 @@ class BaseCopyTest {
 
     @ParameterizedTest(name = "of the leader: {0}")
     @ValueSource(booleans = {true, false})
-    @Tag("scenarios")
+    @Tag("tables")
     @DisplayName("loses nothing in a power failure at any operation of a pack, a sweep, their copies and the trim")
     void powerFailures(boolean ofLeader) {
         for (VirtualNode node : topic.replicas()) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Searches every file in the data directories for the bytes of a value. */
-@Tag("scenarios")
+@Tag("tables")
 @DisplayName("A compacted topic with a maximum lag")
 class ErasureTest {
     private static final int LAG_MILLIS = 160_000;

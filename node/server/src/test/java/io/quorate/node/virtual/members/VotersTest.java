@@ -39,8 +39,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
+@Isolated("one test reads the log, which all clusters of the JVM share")
 @DisplayName("The registry of more than five nodes")
 class VotersTest {
     private static final Path DATA = Path.of("/data");

@@ -45,7 +45,9 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated("one test measures the heap")
 @DisplayName("A queue in its partition")
 class PartitionQueueTest {
     private static final int HOUR = QueueRules.MAX_LOCK_MILLIS;
