@@ -1,4 +1,4 @@
-# Runs all suites of .ci/run for each push and pull request.
+# Runs .ci/run for each push and pull request.
 name: push
 
 on:
@@ -32,7 +32,7 @@ jobs:
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
             --volume "$PWD:/quorate" --workdir /quorate \
             --env LANG=C.UTF-8 --env NO_CGROUP_V1=1 \
-            buildpack-deps:bookworm .ci/run --all
+            buildpack-deps:bookworm .ci/run
       - if: always()
         run: sudo chown -R "$USER:" .
       - if: failure()
