@@ -9,6 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
@@ -47,6 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
+import org.slf4j.LoggerFactory;
 
 @Tag("sockets")
 @DisplayName("A transactional producer on real nodes")
@@ -407,6 +412,94 @@ class TransactTest {
                     () -> producer.transact(member, tx -> tx.send(name, 0, record("more"))));
             assertEquals(List.of("a", "b"), read(0));
         }
+    }
+
+    @Test
+    @DisplayName("gives the rest of a poll to the next member if a loop over the poll ends at its second transaction")
+    void oneForEachRecord() {
+        ConsumerConfig config = ConsumerConfig.DEFAULT.withCommitMode(CommitMode.MANUAL);
+        try (GroupConsumer member = memberWith(config, "a", "b", "c")) {
+            List<ConsumedRecord> polled = member.poll(PATIENCE);
+
+            assertThrows(IllegalStateException.class, () -> {
+                for (ConsumedRecord each : polled) {
+                    copyUnnamed(member, List.of(each));
+                }
+            });
+
+            assertEquals(1, committed());
+        }
+        try (GroupConsumer successor = client.consumer(name, input, config)) {
+            copyUnnamed(successor, successor.poll(PATIENCE));
+        }
+        assertEquals(List.of("a", "b", "c"), read(0));
+    }
+
+    @Test
+    @DisplayName("delivers the later parts of a poll again if it refuses their transactions")
+    void oneForEachPart() {
+        try (GroupConsumer member = memberWith(ConsumerConfig.DEFAULT, "a", "b", "c", "d", "e")) {
+            List<ConsumedRecord> polled = member.poll(PATIENCE);
+            copyUnnamed(member, polled.subList(0, 2));
+
+            assertThrows(IllegalStateException.class, () -> copyUnnamed(member, polled.subList(2, 4)));
+            assertThrows(IllegalStateException.class, () -> copyUnnamed(member, polled.subList(4, 5)));
+
+            assertEquals(2, committed());
+            copyUnnamed(member, member.poll(PATIENCE));
+            assertEquals(5, committed());
+        }
+        assertEquals(List.of("a", "b", "c", "d", "e"), read(0));
+    }
+
+    @Test
+    @DisplayName("keeps a whole poll committed whose output needs only the first record, whatever fails afterwards")
+    void readInPart() {
+        try (GroupConsumer member = memberWith(ConsumerConfig.DEFAULT, "a", "b", "c")) {
+            List<ConsumedRecord> polled = member.poll(PATIENCE);
+            String summary = polled.size() + " from " + polled.iterator().next().offset();
+            producer.transact(member, tx -> tx.send(name, 0, record(summary)));
+
+            assertThrows(
+                    IllegalStateException.class,
+                    () -> producer.transact(member, tx -> tx.send(name, 0, record("more"))));
+            assertEquals(2, polled.get(2).offset());
+            assertThrows(
+                    IOException.class,
+                    () -> producer.transact(member, tx -> {
+                        tx.send(name, 0, record("before the next poll"));
+                        throw new IOException();
+                    }));
+
+            assertEquals(3, committed());
+        }
+        assertEquals(List.of("3 from 0"), read(0));
+    }
+
+    @Test
+    @DisplayName("warns once if transactions commit records that the application has not read")
+    void warnsOfUnread() {
+        Logger logger = (Logger) LoggerFactory.getLogger("io.quorate.client.internal.consumer.TransactionInput");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        logger.setLevel(Level.WARN);
+        ConsumerConfig pairs = ConsumerConfig.DEFAULT.withMaxPollRecords(2);
+        try (GroupConsumer member = memberWith(pairs, "a", "b", "c", "d", "e", "f")) {
+            copyUnnamed(member, member.poll(PATIENCE));
+            copyUnnamed(member, member.poll(PATIENCE).subList(0, 1));
+            copyUnnamed(member, member.poll(PATIENCE).subList(0, 1));
+        } finally {
+            logger.detachAppender(log);
+            logger.setLevel(null);
+        }
+
+        assertEquals(1, log.list.size(), log.list::toString);
+        assertTrue(log.list.toString().contains("offsets 3 to 3 of " + input), log.list::toString);
+    }
+
+    private void copyUnnamed(GroupConsumer member, List<ConsumedRecord> records) {
+        producer.transact(member, tx -> records.forEach(each -> tx.send(name, 0, LogRecord.of(each.value()))));
     }
 
     @Test

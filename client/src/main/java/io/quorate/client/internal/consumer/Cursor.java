@@ -147,6 +147,12 @@ final class Cursor {
         refetch(0);
     }
 
+    /** As {@link #goBackTo}, and allows commits below the earlier ones. */
+    void goBackBelowCommit(long offset) {
+        goBackTo(offset);
+        parts.onLoop(claim::dropFloor);
+    }
+
     /** Drops all records that are not processed, and fetches them again. */
     void refetch(long delayNanos) {
         stopFetching();

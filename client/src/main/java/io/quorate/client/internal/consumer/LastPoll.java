@@ -3,6 +3,7 @@ package io.quorate.client.internal.consumer;
 
 import io.quorate.client.consumer.ConsumedRecord;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * The records of one poll, which transactions cover from the first to the last. Once a transaction has covered a part, only
@@ -13,7 +14,12 @@ final class LastPoll {
     /** Apart from the records, because the application may change their list, and their values take memory. */
     private final long[] offsets;
 
+    /** Which records the application has read from the poll's list, or has named. */
+    private final boolean[] read;
+
     private int covered;
+    /** The index from which the application had read no record when the work of the covering transaction ended. */
+    private int firstUnread;
 
     /** @param records at least one */
     LastPoll(Cursor cursor, List<ConsumedRecord> records) {
@@ -22,6 +28,13 @@ final class LastPoll {
         for (int i = 0; i < offsets.length; i++) {
             offsets[i] = records.get(i).offset();
         }
+        this.read = new boolean[offsets.length];
+        this.firstUnread = offsets.length;
+    }
+
+    /** Returns the list for the application. */
+    List<ConsumedRecord> watch(List<ConsumedRecord> records) {
+        return new PolledRecords(records, read);
     }
 
     Cursor cursor() {
@@ -43,13 +56,34 @@ final class LastPoll {
                         + record.partition() + ", but the last poll, of " + claim.partition() + ", " + next
                         + "; name each record once and in order, also those without output");
             }
-            at++;
+            read[at++] = true;
         }
     }
 
     void cover(int count) {
         covered += count;
         cursor.claim().onDelivered(covered == 0 ? offsets[0] : offsets[covered - 1] + 1);
+    }
+
+    /** The work of a transaction that covers records has ended. Returns whether it covers some that are not read. */
+    boolean noteUnread() {
+        firstUnread = readUntil();
+        return firstUnread < covered;
+    }
+
+    /** The offset of the first record that was committed unread, if the application has read on since. */
+    OptionalLong overtaken() {
+        return firstUnread < covered && firstUnread < readUntil()
+                ? OptionalLong.of(offsets[firstUnread])
+                : OptionalLong.empty();
+    }
+
+    private int readUntil() {
+        int end = read.length;
+        while (end > 0 && !read[end - 1]) {
+            end--;
+        }
+        return end;
     }
 
     /** The records that no transaction has covered come again, if transactions have left some. */
@@ -59,9 +93,17 @@ final class LastPoll {
         }
     }
 
+    String describeUnread() {
+        return describeFrom(firstUnread);
+    }
+
     @Override
     public String toString() {
-        return "offsets " + offsets[0] + " to " + offsets[offsets.length - 1] + " of "
+        return describeFrom(0);
+    }
+
+    private String describeFrom(int index) {
+        return "offsets " + offsets[index] + " to " + offsets[offsets.length - 1] + " of "
                 + cursor.claim().partition();
     }
 }

@@ -259,12 +259,12 @@ public class PollingConsumer implements Consumer {
                 List<ConsumedRecord> records = turn.get().take(Math.min(maxRecords, limit.records()), now, true);
                 if (!records.isEmpty()) {
                     current = turn;
-                    input.onDelivered(turn.get(), records);
+                    List<ConsumedRecord> watched = input.onDelivered(turn.get(), records);
                     turn.get()
                             .claim()
                             .onDelivered(records.get(records.size() - 1).offset() + 1);
                     limit.onDelivered(turn.get().claim(), records);
-                    return records;
+                    return watched;
                 }
                 continue;
             }

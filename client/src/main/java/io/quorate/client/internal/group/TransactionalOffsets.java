@@ -45,7 +45,7 @@ public final class TransactionalOffsets {
     public CompletableFuture<Boolean> stage(CommitInTransactionRequest transaction, boolean hasOutput) {
         consumer.withInput(input -> {
             givenUp = input.givenUp();
-            offsets = input.offsets(hasOutput);
+            offsets = input.offsets(hasOutput, checkpoint -> consumer.commit(List.of(checkpoint)));
         });
         return givenUp.isPresent()
                 ? CompletableFuture.failedFuture(Membership.notOwner(givenUp.get()))
