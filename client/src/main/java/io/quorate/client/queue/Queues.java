@@ -33,6 +33,9 @@ public interface Queues {
      * Creates a queue. Unless the settings say otherwise, it starts at the earliest record, backs off from 1 s to 5
      * minutes, and limits the deliveries of a record only if it has a topic for dead letters. Fails as QUEUE_EXISTS if
      * there is a queue of this name.
+     *
+     * <p>If an answer is lost, a queue with the same topics and settings counts as created by this call. Settings are
+     * compared as text, and the cluster stores "30s" as "30000". For any other queue, the refusal has the outcome UNKNOWN.
      */
     QueueInfo create(String queue, List<String> topics, Map<String, String> settings);
 

@@ -9,16 +9,24 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Kind;
+import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.OffsetReset;
 import io.quorate.client.fake.FakeCluster;
+import io.quorate.client.queue.Queues.QueueInfo;
 import io.quorate.v1.AlterQueueRequest;
 import io.quorate.v1.AlterQueueResponse;
+import io.quorate.v1.CreateQueueRequest;
+import io.quorate.v1.CreateQueueResponse;
 import io.quorate.v1.DeleteQueueRequest;
 import io.quorate.v1.DeleteQueueResponse;
+import io.quorate.v1.DescribeQueueRequest;
+import io.quorate.v1.DescribeQueueResponse;
 import io.quorate.v1.QueueServiceGrpc;
 import io.quorate.v1.ResetQueueRequest;
 import io.quorate.v1.ResetQueueResponse;
+import io.quorate.v1.Setting;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -41,6 +49,13 @@ class QueuesTest {
             "removal", queues -> queues.alter("mail", Map.of(), List.of(), List.of("jobs")),
             "deletion", queues -> queues.delete("mail"));
 
+    // The definition of the queue that the nodes describe.
+    private static final List<String> TOPICS = List.of("jobs", "letters");
+    private static final Map<String, String> ORDERED = Map.of("queue.order", "key");
+
+    private final Throwable exists =
+            FakeCluster.refusal(Status.Code.ALREADY_EXISTS, "QUEUE_EXISTS", "exists already", Map.of());
+
     /** Each fails one attempt. Further attempts succeed. */
     private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
@@ -48,6 +63,22 @@ class QueuesTest {
             2,
             1,
             node -> List.of(new QueueServiceGrpc.QueueServiceImplBase() {
+                @Override
+                public void createQueue(CreateQueueRequest request, StreamObserver<CreateQueueResponse> answers) {
+                    answer(answers, CreateQueueResponse.getDefaultInstance());
+                }
+
+                @Override
+                public void describeQueue(DescribeQueueRequest request, StreamObserver<DescribeQueueResponse> answers) {
+                    DescribeQueueResponse.Builder response = DescribeQueueResponse.newBuilder();
+                    response.getQueueBuilder()
+                            .setName("mail")
+                            .addAllTopics(List.of("jobs", "letters"))
+                            .addSettings(
+                                    Setting.newBuilder().setKey("queue.order").setValue("key"));
+                    answer(answers, response.build());
+                }
+
                 @Override
                 public void resetQueue(ResetQueueRequest request, StreamObserver<ResetQueueResponse> answers) {
                     answer(answers, ResetQueueResponse.getDefaultInstance());
@@ -85,7 +116,7 @@ class QueuesTest {
             QuorateException failed = assertThrows(
                     QuorateException.class, () -> FORGETTING.get(change).accept(client.queues()));
 
-            assertEquals(QuorateException.Outcome.UNKNOWN, failed.outcome());
+            assertEquals(Outcome.UNKNOWN, failed.outcome());
             assertFalse(failed.isRetriable());
         }
     }
@@ -98,6 +129,40 @@ class QueuesTest {
         client.queues().alter("mail", Map.of("queue.backoff.ms", "1s"), List.of("jobs"), List.of());
 
         assertEquals(0, failures.size());
+    }
+
+    @Test
+    @DisplayName("that creates it succeeds if the answer is lost and the queue is as asked")
+    void ownCreation() {
+        failures.addAll(List.of(Status.UNAVAILABLE.asException(), exists));
+
+        QueueInfo created = client.queues()
+                .create("mail", List.of("letters", "jobs"), Map.of("queue.order", "key", "queue.backoff.ms", ""));
+
+        assertEquals(new QueueInfo("mail", TOPICS, ORDERED, Map.of()), created);
+    }
+
+    @Test
+    @DisplayName("that creates it fails if no answer was lost, or the queue differs or cannot be described")
+    void foreignCreation() {
+        Throwable lost = Status.UNAVAILABLE.asException();
+        Throwable denied = FakeCluster.refusal(Status.Code.PERMISSION_DENIED, "PERMISSION_DENIED", "no", Map.of());
+
+        assertExists(Outcome.NOT_APPLIED, TOPICS, ORDERED, exists);
+        assertExists(Outcome.UNKNOWN, List.of("jobs"), ORDERED, lost, exists);
+        assertExists(Outcome.UNKNOWN, TOPICS, Map.of(), lost, exists);
+        assertExists(Outcome.UNKNOWN, TOPICS, Map.of("queue.order", "none"), lost, exists);
+        assertExists(Outcome.UNKNOWN, TOPICS, ORDERED, lost, exists, denied);
+    }
+
+    private void assertExists(
+            Outcome outcome, List<String> topics, Map<String, String> settings, Throwable... answers) {
+        failures.addAll(List.of(answers));
+
+        QuorateException failed =
+                assertThrows(QuorateException.class, () -> client.queues().create("mail", topics, settings));
+
+        assertEquals(List.of(Kind.QUEUE_EXISTS, outcome), List.of(failed.kind(), failed.outcome()));
     }
 
     private static Throwable refusal(String reason) {

@@ -149,7 +149,7 @@ public final class ClusterAdmin implements AsyncAdmin {
     }
 
     /** Whether an earlier attempt, whose answer was lost, may have caused this refusal by succeeding. */
-    private static boolean mayBeOurs(Throwable error, Kind kind) {
+    static boolean mayBeOurs(Throwable error, Kind kind) {
         Throwable cause = error instanceof CompletionException ? error.getCause() : error;
         return cause instanceof QuorateException refusal
                 && refusal.kind() == kind

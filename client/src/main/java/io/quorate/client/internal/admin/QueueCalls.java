@@ -2,6 +2,8 @@
 package io.quorate.client.internal.admin;
 
 import io.grpc.MethodDescriptor;
+import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.consumer.OffsetReset;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.route.Cluster;
@@ -21,6 +23,7 @@ import io.quorate.v1.ResetQueueResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -39,8 +42,35 @@ public final class QueueCalls implements Queues {
                 .addAllTopics(topics)
                 .addAllSettings(ClusterAdmin.settingsOf(settings))
                 .build();
-        return info(change("creation", queue, QueueServiceGrpc.getCreateQueueMethod(), request)
-                .getQueue());
+        try {
+            return info(change("creation", queue, QueueServiceGrpc.getCreateQueueMethod(), request)
+                    .getQueue());
+        } catch (QuorateException refusal) {
+            if (!ClusterAdmin.mayBeOurs(refusal, Kind.QUEUE_EXISTS)) {
+                throw refusal;
+            }
+            return existing(request, refusal);
+        }
+    }
+
+    /** The queue that exists, if it is as the request wants it. Otherwise the refusal stands. */
+    private QueueInfo existing(CreateQueueRequest request, QuorateException refusal) {
+        QueueInfo existing;
+        try {
+            existing = describe(request.getQueue());
+        } catch (QuorateException undescribed) {
+            // This failure would say that nothing was applied.
+            refusal.addSuppressed(undescribed);
+            throw refusal;
+        }
+        // Only a node can read a value such as "30s". So a value counts only if the answer has the same text.
+        Map<String, String> given = new TreeMap<>(AdminAnswers.byName(request.getSettingsList()));
+        given.values().removeIf(String::isEmpty);
+        if (existing.settings().equals(given)
+                && Set.copyOf(existing.topics()).equals(Set.copyOf(request.getTopicsList()))) {
+            return existing;
+        }
+        throw refusal;
     }
 
     @Override
