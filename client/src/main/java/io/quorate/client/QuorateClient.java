@@ -486,6 +486,7 @@ public final class QuorateClient implements AutoCloseable {
                 producers.forEach(BatchingProducer::stop);
                 cluster.close();
             });
+            dialer.awaitChannels(loop, Math.min(nanos, PollingConsumer.GRACE_NANOS));
         } catch (QuorateException e) {
             failures.add(e);
         } finally {

@@ -6,6 +6,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -15,7 +16,10 @@ import io.quorate.wire.Forwarding;
 import io.quorate.wire.GrpcTarget;
 import io.quorate.wire.RecordBatch;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /** The one place that sets up channels to nodes. A channel gets credentials only together with TLS. Thread-safe. */
 public final class Dialer implements AutoCloseable {
@@ -25,6 +29,8 @@ public final class Dialer implements AutoCloseable {
     private final Optional<String> serverName;
     private final boolean forwarding;
     private final Entrances entrances;
+    /** The channels that work on the client's loop, and may not have ended. */
+    private final Set<ManagedChannel> onLoop = ConcurrentHashMap.newKeySet();
 
     /** @throws IllegalArgumentException if a file cannot be used, or if credentials would travel in plain text */
     public Dialer(ClientConfig config) {
@@ -79,6 +85,31 @@ public final class Dialer implements AutoCloseable {
         return builder.useTransportSecurity()
                 .sslContext(material.context())
                 .intercept(new Login(keyring.get(), material, callbacks));
+    }
+
+    /** Notes a channel for {@link #awaitChannels}. */
+    void onOpened(ManagedChannel channel) {
+        onLoop.removeIf(ManagedChannel::isTerminated);
+        onLoop.add(channel);
+    }
+
+    /**
+     * Waits until the channels on the loop have ended after their shutdown, or the time has run out. They need the loop
+     * until then: a name resolver's thread may still set a timer on it, and gRPC logs a panic if the loop has ended. An
+     * interrupt ends the wait, and the thread keeps its flag.
+     */
+    public void awaitChannels(ClientLoop loop, long nanos) {
+        long deadline = loop.nanoTime() + nanos;
+        try {
+            for (ManagedChannel channel : onLoop) {
+                if (channel.isShutdown()
+                        && !channel.awaitTermination(deadline - loop.nanoTime(), TimeUnit.NANOSECONDS)) {
+                    return;
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     @Override

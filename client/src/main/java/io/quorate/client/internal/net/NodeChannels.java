@@ -176,6 +176,7 @@ final class NodeChannels {
                 .keepAliveTimeout(KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)
                 .idleTimeout(Durations.millis(longestIdle), TimeUnit.MILLISECONDS)
                 .build();
+        dialer.onOpened(channel);
         Link link = new Link(channel, windowBytes, loop.nanoTime());
         links.add(link);
         return link;
