@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {bytesOf, jsonFields, unquoted} from '../src/main/resources/io/quorate/console/core/content.js';
-import {deadLetter, shortCause} from '../src/main/resources/io/quorate/console/core/dead-letter.js';
+import {deadLetter, isLost, shortCause} from '../src/main/resources/io/quorate/console/core/dead-letter.js';
 import {draftOf, edited, inForm, problemOf, recordOf} from '../src/main/resources/io/quorate/console/core/draft.js';
 
 /** The bytes in hex, whichever way they are sent. */
@@ -95,6 +95,11 @@ test('the letter of a queue goes back without the headers for Kafka, and only if
   assert.deepEqual(deadLetter([...OWN, ...kafkas('orders'), ...quorate()]).resent, [...OWN, {name: 'quorate.resent-for', value: 'billing'}]);
   assert.deepEqual(deadLetter([...kafkas('earlier'), ...quorate()]).own, kafkas('earlier'));
   assert.deepEqual(['boom', 'the record was not copied; boom'].map(cause => deadLetter([...kafkas('orders'), ...quorate({cause})]).lacksRecord), [false, true]);
+});
+
+test('a record with only the header of a loss is lost, and its dead letter is not', () => {
+  const lost = {name: 'quorate.lost', value: ''};
+  assert.deepEqual([[lost], [lost, ...quorate()], OWN, []].map(all => isLost({headers: all})), [true, false, false, false]);
 });
 
 test('of a record that was given up twice, the last origin counts', () => {

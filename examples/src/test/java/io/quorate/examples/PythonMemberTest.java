@@ -159,6 +159,24 @@ class PythonMemberTest {
         }
     }
 
+    @Test
+    @DisplayName("reports a lost record as a gap, and processes the dead letter of one")
+    void lossAndItsLetter() throws Exception {
+        String name = "lost";
+        cluster.createTopic(name, 1);
+        LogRecord lost = LogRecord.of(new byte[0]).withHeader("quorate.lost", new byte[0]);
+        try (PartitionWriter writer = client.writer(name, 0, ProducerConfig.DEFAULT)) {
+            writer.append(List.of(lost, lost.withHeader("quorate.dead.topic", "jobs".getBytes(ISO_8859_1))))
+                    .join();
+        }
+
+        try (Program python = start(name)) {
+            assertEquals(List.of("{\"partition\": 0, \"gap\": \"LOST\", \"nextOffset\": 1}"), python.nextLines(1));
+            JsonObject letter = next(python);
+            assertTrue(letter.has("value"), letter::toString);
+        }
+    }
+
     private Program start(String name) throws Exception {
         return Language.PYTHON.start("member", cluster.nodes(), name, name);
     }

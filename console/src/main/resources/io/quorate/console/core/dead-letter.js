@@ -1,4 +1,4 @@
-// Reads the headers that mark a record which a consumer or a queue has given up. Any writer of the topic can set them.
+// Reads the headers that mark a record which a consumer, a queue or an operator has given up. Any writer of the topic can set them.
 import {bytesOf} from './content.js';
 
 /** @typedef {Api['TopicRecord']['headers']} RecordHeaders */
@@ -92,6 +92,9 @@ export function deadLetter(headers) {
     ? {...letter, partition: Number(letter.partition), resent: letter.resent ?? letter.own}
     : undefined;
 }
+
+/** The dead letter of a lost record has the same header, but further ones too. @param {Api['TopicRecord']} record */
+export const isLost = ({headers}) => headers.length === 1 && headers.some(({name}) => name === 'quorate.lost');
 
 /** A cause without the packages of its classes. @param {string} cause */
 export const shortCause = cause => cause.slice(0, 2_000).replace(/\b(?:[a-z]\w*\.){2,}(?=[A-Z])/g, '');

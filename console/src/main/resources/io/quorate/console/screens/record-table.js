@@ -1,6 +1,6 @@
 // Records as a table, and the choice of its columns. The parameter `columns` names them: key,value.total,header.source.
 import {asBinary, hexPrefix, jsonFields, unquoted} from '../core/content.js';
-import {deadLetter, shortCause} from '../core/dead-letter.js';
+import {deadLetter, isLost, shortCause} from '../core/dead-letter.js';
 import {redraw} from '../core/draw.js';
 import {bytes, moment, ZONE} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
@@ -8,7 +8,6 @@ import {linkWith, param, setParams} from '../core/router.js';
 import {icon} from '../ui/icons.js';
 import {choices, none, status, tag} from '../ui/parts.js';
 import {table} from '../ui/table.js';
-import {isLost} from './record.js';
 
 const LINE_CHARS = 240;
 const MAX_COLUMNS = 16;

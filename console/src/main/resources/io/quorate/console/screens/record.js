@@ -1,7 +1,7 @@
 // One record, beside the list. A large value is loaded on request, and is shown in parts.
 import {call, Refusal} from '../core/api.js';
 import {asBinary, bytesOf, hexDump, hexPrefix, indentJson, namesSchema, textOf} from '../core/content.js';
-import {deadLetter, shortCause} from '../core/dead-letter.js';
+import {deadLetter, isLost, shortCause} from '../core/dead-letter.js';
 import {afterDraw} from '../core/draw.js';
 import {bytes, count, moment, plural, sentence} from '../core/format.js';
 import {html, nothing} from '../core/html.js';
@@ -21,9 +21,6 @@ const SHOWN_HEADERS = 100;
 /** Each colour costs an element. */
 const COLOURED_TOKENS = 4_000;
 const WHOLE_TIMEOUT_MS = 60_000;
-
-/** @param {Api['TopicRecord']} record */
-export const isLost = ({headers}) => headers.length === 1 && headers.some(({name}) => name === 'quorate.lost');
 
 /** Without a majority, the user may choose to read what one replica has. */
 export const consistency = () => (param('local') ? /** @type {const} */ ('CONSISTENCY_LOCAL') : undefined);
