@@ -477,6 +477,20 @@ class TransactTest {
     }
 
     @Test
+    @DisplayName("keeps a poll committed that was only counted, although a refused transaction reads its records")
+    void onlyCounted() {
+        try (GroupConsumer member = memberWith(ConsumerConfig.DEFAULT, "a", "b", "c")) {
+            List<ConsumedRecord> polled = member.poll(PATIENCE);
+            producer.transact(member, tx -> tx.send(name, 0, record(polled.size() + " records")));
+
+            assertThrows(IllegalStateException.class, () -> copyUnnamed(member, polled));
+
+            assertEquals(3, committed());
+        }
+        assertEquals(List.of("3 records"), read(0));
+    }
+
+    @Test
     @DisplayName("warns once if transactions commit records that the application has not read")
     void warnsOfUnread() {
         Logger logger = (Logger) LoggerFactory.getLogger("io.quorate.client.internal.consumer.TransactionInput");

@@ -55,8 +55,8 @@ public interface TransactionalProducer extends AutoCloseable {
      *
      * @throws IllegalStateException in a run with a failure policy or parallelism, in {@code runProducing}, and
      *     for a second transaction with output after one poll. That failure is also logged, with the offsets that the
-     *     first one has committed. If the application has since read further records from the poll's list, as a loop
-     *     does, the group's commit goes back to the first of them, and the consumer delivers them again
+     *     first one has committed. If the application had read a part of the poll's list by then, and has read on
+     *     since, as a loop does, the group's commit goes back to the rest, and the consumer delivers it again
      */
     <E extends Exception> void transact(GroupConsumer consumer, Work<E> work) throws E;
 

@@ -71,9 +71,12 @@ final class LastPoll {
         return firstUnread < covered;
     }
 
-    /** The offset of the first record that was committed unread, if the application has read on since. */
+    /**
+     * The offset of the first record that was committed unread, if the application has read on since. A transaction that has
+     * read no record was no step of a loop. It would get the same poll again, and repeat its output without end.
+     */
     OptionalLong overtaken() {
-        return firstUnread < covered && firstUnread < readUntil()
+        return firstUnread > 0 && firstUnread < covered && firstUnread < readUntil()
                 ? OptionalLong.of(offsets[firstUnread])
                 : OptionalLong.empty();
     }
