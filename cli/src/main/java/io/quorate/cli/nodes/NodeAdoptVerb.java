@@ -13,9 +13,12 @@ import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.wire.text.FileKind;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -35,6 +38,14 @@ final class NodeAdoptVerb extends Verb {
     @Parameters(paramLabel = "DIR", description = "The node's data.dir.")
     private Path directory;
 
+    @Option(
+            names = "--without",
+            paramLabel = "ID",
+            split = ",",
+            description = "Removed nodes that stay off for good. The cluster may wait for other removed nodes, because"
+                    + " their older copies could elect a second leader.")
+    private List<Integer> leftOut = new ArrayList<>();
+
     @Mixin
     private ChangeOutput output = new ChangeOutput();
 
@@ -51,7 +62,7 @@ final class NodeAdoptVerb extends Verb {
         }
         try {
             Optional<String> warning = Adoption.warning(new NioDisk(), path);
-            Owner owner = Adoption.adopt(new NioDisk(), path, System.currentTimeMillis())
+            Owner owner = Adoption.adopt(new NioDisk(), path, leftOut, System.currentTimeMillis())
                     .orElseThrow(() -> notFound(path + " is not a node's data directory"));
             output.print(
                     terminal(),

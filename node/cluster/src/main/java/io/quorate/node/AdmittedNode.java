@@ -47,6 +47,7 @@ final class AdmittedNode {
     }
 
     final NodeReplicas replicas;
+    final FirstLeaders firstLeaders;
     final StampRenewal renewal;
 
     private final LocalMember member;
@@ -57,7 +58,6 @@ final class AdmittedNode {
     private final Services services;
     private final NodeTimers timers;
     private final MissingLogs missingLogs;
-    private final FirstLeaders firstLeaders;
     private final RequestRouter router;
     private final Sources sources;
 
@@ -90,7 +90,11 @@ final class AdmittedNode {
         renewal = new StampRenewal(member.loop.clock(), timers, () -> member.stamps.renew(replicas.gossip::tellState));
         missingLogs = new MissingLogs(context);
         firstLeaders = new FirstLeaders(
-                context, replicas.local.campaigns(), member.contacts::others, member.guard::isUnadmitted);
+                context,
+                replicas.local.campaigns(),
+                member.contacts::others,
+                member.lives.removedNodes(),
+                member.guard::isUnadmitted);
         ClusterDescription description = new ClusterDescription(
                 context, replicas.scrubber, replicas.events.lag(), member.guard::absence, factories.security()::view);
 

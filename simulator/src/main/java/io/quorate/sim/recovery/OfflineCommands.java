@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntConsumer;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -153,7 +154,7 @@ final class OfflineCommands {
         backup.disks().forEach((id, copy) -> {
             UncheckedNode node = cluster.nodes.get(id - 1);
             node.mount(copy.copy(cluster.prng.nextLong()));
-            adopt(node);
+            adopt(node, other -> backup.disks().containsKey(other.id()));
         });
         onNewLife.run();
         faults.resetLost(backup.lost());
@@ -173,13 +174,17 @@ final class OfflineCommands {
     }
 
     void adoptAndStart(UncheckedNode node) {
-        adopt(node);
+        adopt(node, UncheckedNode::hasDirectory);
         faults.start(node);
     }
 
-    private void adopt(UncheckedNode node) {
+    private void adopt(UncheckedNode node, Predicate<UncheckedNode> takesPart) {
+        List<Integer> leftOut = cluster.nodes.stream()
+                .filter(takesPart.negate())
+                .map(UncheckedNode::id)
+                .toList();
         try {
-            Adoption.adopt(node.disk(), DIRECTORY, cluster.wallMillis());
+            Adoption.adopt(node.disk(), DIRECTORY, leftOut, cluster.wallMillis());
             cluster.note(node.id(), "is adopted");
         } catch (RecoveryRefusedException refused) {
             cluster.note(0, "  refused: " + refused.getMessage());

@@ -389,7 +389,13 @@ public final class VirtualNode {
 
     /** Declares, as an operator would, that the disk holds the node's newest state. The node must be down. */
     public void adopt() {
-        if (Adoption.adopt(disk, Path.of("/data"), time.currentTimeMillis()).isEmpty()) {
+        adoptWithout(List.of());
+    }
+
+    /** Like {@link #adopt}, and leaves out these removed nodes. */
+    public void adoptWithout(List<Integer> leftOut) {
+        if (Adoption.adopt(disk, Path.of("/data"), leftOut, time.currentTimeMillis())
+                .isEmpty()) {
             throw new IllegalStateException("no node has used this disk");
         }
     }

@@ -63,6 +63,11 @@ public final class Lives {
         return own;
     }
 
+    /** Returns the removed nodes that the operator has not left out of the last adoption. */
+    public List<NodeId> removedNodes() {
+        return latest.getRemovedNodeIdsList().stream().map(NodeId::new).toList();
+    }
+
     /** Returns the peer that has shown a later life, if one ever has. */
     public Optional<NodeId> supersededBy() {
         return latest.getSupersededBy() == 0 ? Optional.empty() : Optional.of(new NodeId(latest.getSupersededBy()));

@@ -15,6 +15,8 @@ import io.quorate.node.api.InternalTopic;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.LifeCodec;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.replication.compaction.BaseFiles;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.UnreadableLogException;
@@ -24,6 +26,7 @@ import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
@@ -60,11 +63,13 @@ public final class Adoption {
      * peers. A founder that was kept out as a second cluster only forgets the outsiders: it has lost no history.
      *
      * @param directory the data directory of a stopped node
+     * @param leftOut the removed nodes that are not restored. The registry may wait for other removed nodes, see
+     *     {@link UnheardNodes}
      * @return the cluster and node that own the directory; empty if it is not a data directory
      * @throws StorageException if the directory is in use or damaged, or the disk fails
      * @throws RecoveryRefusedException if the node has learnt that its cluster went on without it
      */
-    public static Optional<Owner> adopt(Disk disk, Path directory, long nowMillis) {
+    public static Optional<Owner> adopt(Disk disk, Path directory, Collection<Integer> leftOut, long nowMillis) {
         return StoppedNode.open(disk, directory).map(opened -> {
             try (StoppedNode node = opened) {
                 node.plan().checkNoneUnfinished();
@@ -77,7 +82,7 @@ public final class Adoption {
                     file.write(known.withOutsiders(List.of()));
                 } else if (known.admission().isPresent()) {
                     catchUpWithBases(node);
-                    StoredLife next = nextLife(node, known, nowMillis);
+                    StoredLife next = nextLife(node, known, leftOut, nowMillis);
                     node.committed().delete();
                     node.life().write(next);
                 }
@@ -95,16 +100,34 @@ public final class Adoption {
     /** Says what a restore does to transactions; empty unless the directory of this stopped node knows of any. */
     public static Optional<String> warning(Disk disk, Path directory) {
         return StoppedNode.open(disk, directory).flatMap(opened -> {
-            try (StoppedNode node = opened;
-                    LogStore store = node.dryRun(node.readJournal(), Survey.REGISTRY)) {
-                return Survey.replay(GroupLog.of(store))
-                        .topic(InternalTopic.TRANSACTIONS.topic())
+            try (StoppedNode node = opened) {
+                return registryOf(node)
+                        .flatMap(registry -> registry.topic(InternalTopic.TRANSACTIONS.topic()))
                         .map(used -> Plan.describeTransactions(true));
-            } catch (StorageException | UnreadableLogException unusable) {
-                // The node reports it, and gets the registry from its peers.
-                return Optional.empty();
             }
         });
+    }
+
+    private static Optional<MetadataStateMachine> registryOf(StoppedNode node) {
+        try (LogStore store = node.dryRun(node.readJournal(), Survey.REGISTRY)) {
+            return Optional.of(Survey.replay(GroupLog.of(store)));
+        } catch (StorageException | UnreadableLogException unusable) {
+            // The node reports it, and gets the registry from its peers.
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * A running node applies the end of its registry only under a leader, so it cannot tell these nodes before the election. A node
+     * that is leaving counts too, because it leaves the registry's members before its removal is written.
+     */
+    private static List<Integer> removedNodes(StoppedNode node, Collection<Integer> leftOut) {
+        return registryOf(node).stream()
+                .flatMap(registry -> registry.nodes().values().stream())
+                .filter(other -> other.state() == NodeRecord.State.LEAVING || other.state() == NodeRecord.State.REMOVED)
+                .map(other -> other.node().value())
+                .filter(id -> !leftOut.contains(id))
+                .toList();
     }
 
     /**
@@ -173,7 +196,8 @@ public final class Adoption {
         }
     }
 
-    private static StoredLife nextLife(StoppedNode node, KnownPeers known, long nowMillis) {
+    private static StoredLife nextLife(
+            StoppedNode node, KnownPeers known, Collection<Integer> leftOut, long nowMillis) {
         StoredLife stored = node.life().read();
         boolean isRepeated = stored.getLife().getTentative();
         Life before = LifeCodec.decode(isRepeated ? stored.getPrevious() : stored.getLife());
@@ -191,6 +215,8 @@ public final class Adoption {
         return stored.toBuilder()
                 .setLife(LifeCodec.encode(next))
                 .setPrevious(LifeCodec.encode(before))
+                .clearRemovedNodeIds()
+                .addAllRemovedNodeIds(removedNodes(node, leftOut))
                 .build();
     }
 }

@@ -11,7 +11,10 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.hosting.HeldCampaigns;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.message.PreVoteRequest;
+import io.quorate.raft.message.VoteRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +43,8 @@ import java.util.stream.Stream;
  * <p>A node that was added or removed during the backup is trusted by only one side. So the registry is compared with
  * every node that is up. An untrusted copy can hold a replica back, but never counts as its vote.
  *
- * <p>Sides that do not hear each other cannot compare, so the registry also waits for {@link UnheardNodes}. Event loop only.
+ * <p>Sides that do not hear each other cannot compare, so the registry also waits for {@link UnheardNodes}. An older release
+ * does not wait. So an adopted node neither campaigns beside one nor votes for it. Event loop only.
  */
 public final class FirstLeaders {
     public static final int KIND_NUMBER = 13;
@@ -63,6 +67,7 @@ public final class FirstLeaders {
     private final NodeContext context;
     private final HeldCampaigns held;
     private final Supplier<List<NodeId>> otherNodes;
+    private final List<NodeId> removedNodes;
     private final Predicate<NodeId> isUnadmitted;
     private final boolean isAdopted;
 
@@ -79,10 +84,12 @@ public final class FirstLeaders {
             NodeContext context,
             HeldCampaigns held,
             Supplier<List<NodeId>> otherNodes,
+            List<NodeId> removedNodes,
             Predicate<NodeId> isUnadmitted) {
         this.context = context;
         this.held = held;
         this.otherNodes = otherNodes;
+        this.removedNodes = removedNodes;
         this.isUnadmitted = isUnadmitted;
         this.isAdopted = context.life().get().tentative();
         KIND.register(context.questions(), (request, answer) -> {
@@ -97,7 +104,8 @@ public final class FirstLeaders {
     public void compare(boolean isRegistryCurrent) {
         calls++;
         if (!held.has(REGISTRY)) {
-            context.warnings().clear(WARNING);
+            whyUpgrade().ifPresentOrElse(why -> context.warnings().raise(WARNING, why), () -> context.warnings()
+                    .clear(WARNING));
         }
         if (!awaited.isEmpty()) {
             return;
@@ -130,6 +138,15 @@ public final class FirstLeaders {
                 decide(groupIds, answered);
             }
         }));
+    }
+
+    /** Whether the message asks for a vote that this node must not give. */
+    public boolean withholdsVote(NodeId from, PeerMessage message) {
+        return isAdopted
+                && message instanceof PeerMessage.ForGroup sent
+                && sent.groupId() == REGISTRY
+                && (sent.message() instanceof PreVoteRequest || sent.message() instanceof VoteRequest)
+                && mayCampaignRashly(from);
     }
 
     private Stream<NodeId> nodesOf(long groupId) {
@@ -228,9 +245,9 @@ public final class FirstLeaders {
                 .or(() -> copies.values().stream()
                         .filter(copy -> copy.hasGoneOnWithout(own))
                         .findFirst());
-        UnheardNodes unheard = new UnheardNodes(own, copies.values(), context.peers()::isUp);
+        UnheardNodes unheard = new UnheardNodes(own, copies.values(), removedNodes, context.peers()::isUp);
         Optional<String> whyWait = isAdopted
-                ? whyUpgrade(told)
+                ? whyUpgrade()
                         .or(unheard::ifMost)
                         .or(unheard::ifEnoughForOlderSide)
                         .or(unheard::ifCopiesDiffer)
@@ -252,18 +269,25 @@ public final class FirstLeaders {
         return (hasWaited || hasHeardAll) && rival.isEmpty() && whyWait.isEmpty() && couldWin(own, copies);
     }
 
-    /** Such a release may campaign without a comparison: up to level 2 always, and at level 3 if it does not trust this node. */
-    private Optional<String> whyUpgrade(List<NodeId> told) {
+    /** Up to level 2, a release compares nothing. At level 3, it waits for no unheard node. Neither matters once a leader is known. */
+    private boolean mayCampaignRashly(NodeId node) {
+        return context.life().get().tentative()
+                && context.peers().featureLevel(node).orElse(Feature.HIGHEST_LEVEL) <= Feature.RESTORED_COPIES.level();
+    }
+
+    private Optional<String> whyUpgrade() {
+        if (!isAdopted) {
+            return Optional.empty();
+        }
         List<Integer> older = nodesOf(REGISTRY)
-                .filter(node -> !told.contains(node)
-                        && context.peers().featureLevel(node).orElse(Feature.HIGHEST_LEVEL)
-                                <= Feature.RESTORED_COPIES.level())
+                .filter(this::mayCampaignRashly)
                 .map(NodeId::value)
                 .toList();
         return older.isEmpty()
                 ? Optional.empty()
-                : Optional.of("nodes " + older + " run an older release, which does not compare restored registries,"
-                        + " so this node elects no leader: upgrade or stop them");
+                : Optional.of(
+                        "nodes " + older + " run an older release, which could give a restored registry two leaders,"
+                                + " so this node takes no part in its election: upgrade or stop them");
     }
 
     private void warnOfExclusion(RestoredCopy rival) {

@@ -8,53 +8,60 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Says why a restored registry must wait for nodes that it does not hear. Their copies may name other voters, and elect a
  * leader of their own. The first two rules give any two sides a common node. The copy on that node differs from one
  * side's, so the third rule makes that side wait for the other.
+ *
+ * <p>Only a node that has told of a copy can be that common node. A node without one could hear both sides, and would
+ * show no difference to either. Its start only proves that it has no rival copy.
  */
 final class UnheardNodes {
-    private static final String CURE = ", with an empty directory if they have no copy";
-
     private final RestoredCopy own;
     private final Collection<RestoredCopy> others;
+    private final List<NodeId> removed;
     private final Predicate<NodeId> isUp;
 
-    UnheardNodes(RestoredCopy own, Collection<RestoredCopy> others, Predicate<NodeId> isUp) {
+    /** @param removed the former members that may have been restored too. No copy tells whether they left during the backup */
+    UnheardNodes(RestoredCopy own, Collection<RestoredCopy> others, List<NodeId> removed, Predicate<NodeId> isUp) {
         this.own = own;
         this.others = others;
+        this.removed = removed;
         this.isUp = isUp;
     }
 
     /** A large cluster replaces the registry's voters by itself, so each side may have a majority of its own voters. */
     Optional<String> ifMost() {
-        long nodes = membersOf(own).map(MemberId::node).distinct().count();
-        long heard = nodes - unheardOf(membersOf(own)).size();
-        long needed = nodes / 2 + 1;
-        return nodes <= MetadataLimits.VOTERS || heard >= needed
+        List<NodeId> nodes = membersOf(own).map(MemberId::node).distinct().toList();
+        List<Integer> unheard = unheardOf(nodes.stream());
+        long heard = nodes.stream().filter(this::showsCopy).count();
+        int needed = nodes.size() / 2 + 1;
+        return nodes.size() <= MetadataLimits.VOTERS || heard >= needed || unheard.isEmpty()
                 ? Optional.empty()
-                : Optional.of("the restored registry hears " + heard + " of its " + nodes + " nodes, and needs "
-                        + needed + ": start more of them" + CURE);
+                : Optional.of("the restored registry hears " + heard + " of its " + nodes.size() + " nodes, and needs "
+                        + needed + " that have a copy: start more of nodes " + unheard
+                        + "; if too few have a copy, start all of them, the others with an empty directory");
     }
 
     /**
-     * Older copies do not know the nodes that were added later, so the newer side must wait. A member in its first
-     * tenure is in every older copy. So the unheard nodes are a majority of one only if they outnumber those that are heard.
+     * Older copies know neither the nodes that were added later nor the removals, so the newer side must wait. A member in its
+     * first tenure is in every older copy. So the unheard nodes are a majority of one only if they outnumber those that are heard.
      */
     Optional<String> ifEnoughForOlderSide() {
-        List<Integer> unheard = unheardOf(membersOf(own));
+        List<Integer> unheard = unheardOf(Stream.concat(membersOf(own), removed.stream()));
         long founders = membersOf(own)
-                .filter(member -> MemberId.tenure(member) == 0 && isUp.test(MemberId.node(member)))
+                .filter(member -> MemberId.tenure(member) == 0 && showsCopy(MemberId.node(member)))
                 .count();
-        boolean hasChanged = membersOf(own).anyMatch(member -> MemberId.tenure(member) > 0);
+        boolean hasChanged = !removed.isEmpty() || membersOf(own).anyMatch(member -> MemberId.tenure(member) > 0);
         return hasChanged && unheard.size() > founders
-                ? waitFor(unheard, "older copies of a cluster that got new nodes could elect another leader")
+                ? waitFor(unheard, "older copies of a cluster that got or lost nodes could elect another leader")
                 : Optional.empty();
     }
 
-    /** An older copy may name nodes that were removed, so nobody waits for those. */
+    /** An older copy may name removed nodes that the operator has left out. Nobody waits for those. */
     Optional<String> ifCopiesDiffer() {
         List<RestoredCopy> differing = others.stream()
                 .filter(other -> other.last().index() > 0
@@ -62,15 +69,34 @@ final class UnheardNodes {
                                 .electorates()
                                 .equals(own.membership().electorates()))
                 .toList();
-        Stream<RestoredCopy> newer = differing.stream().filter(other -> !own.getsVoteOf(other));
-        List<Integer> unheard = unheardOf(Stream.concat(Stream.of(own), newer).flatMap(UnheardNodes::membersOf));
+        Stream<NodeId> named = differing.stream().flatMap(other -> membersOf(other)
+                .filter(member -> !own.getsVoteOf(other) || removed.contains(MemberId.node(member))));
+        List<Integer> unheard = unheardOf(Stream.concat(membersOf(own), named));
         return differing.isEmpty() || unheard.isEmpty()
                 ? Optional.empty()
                 : waitFor(unheard, "the restored copies name different voters");
     }
 
-    private static Optional<String> waitFor(List<Integer> nodes, String why) {
-        return Optional.of(why + ", so the registry waits for nodes " + nodes + ": start them" + CURE);
+    private Optional<String> waitFor(List<Integer> nodes, String why) {
+        String former = nodes.stream()
+                .map(NodeId::new)
+                .filter(node -> removed.contains(node)
+                        && membersOf(own).map(MemberId::node).noneMatch(node::equals))
+                .map(node -> String.valueOf(node.value()))
+                .collect(Collectors.joining(","));
+        return Optional.of(why + ", so the registry waits for nodes " + nodes
+                + ": start them, with an empty directory if they have no copy"
+                + (former.isEmpty()
+                        ? ""
+                        : "; if the removed ones stay off for good, stop each node, and repeat its adoption with --without "
+                                + former));
+    }
+
+    private boolean showsCopy(NodeId node) {
+        return isUp.test(node)
+                && Stream.concat(Stream.of(own), others.stream())
+                        .anyMatch(copy -> MemberId.node(copy.member()).equals(node)
+                                && copy.last().index() > 0);
     }
 
     private static Stream<NodeId> membersOf(RestoredCopy copy) {

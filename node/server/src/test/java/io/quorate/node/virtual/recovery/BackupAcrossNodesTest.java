@@ -69,7 +69,7 @@ class BackupAcrossNodesTest {
     }
 
     @ParameterizedTest(name = "from {0} to {1} nodes")
-    @CsvSource({"1, 3", "3, 5"})
+    @CsvSource({"1, 3", "3, 5", "3, 1"})
     @DisplayName("waits on the newer side for the nodes that could go on by themselves, if it does not hear them:")
     void sidesApart(int before, int after) {
         Backup backup = restored(before, after);
@@ -104,22 +104,60 @@ class BackupAcrossNodesTest {
     }
 
     @Test
-    @DisplayName("tells removed nodes that have gone on by themselves to stop, once they reach the cluster")
-    void removedNodes() {
+    @DisplayName("has no two leaders if the remaining node hears only one of the removed nodes")
+    void removedBridge() {
         Backup backup = restored(3, 1);
         VirtualCluster cluster = backup.cluster();
-        cluster.network().split(backup.older());
+        List<VirtualNode> apart = backup.older().subList(0, 1);
+        cluster.network().splitRaft(backup.older());
+        cluster.network().split(apart, backup.older().get(1));
+
         cluster.all().forEach(VirtualNode::start);
         cluster.run(8_000);
 
+        assertTrue(leaders(cluster).size() <= 1, "two leaders");
+        assertWaitsFor(backup.newer().get(0), apart);
+    }
+
+    @Test
+    @DisplayName("goes on without removed nodes once the operator has left them out, and warns them if they start")
+    void removedNodes() {
+        Backup backup = restored(3, 1);
+        VirtualCluster cluster = backup.cluster();
+        VirtualNode left = cluster.node(1);
+        left.start();
+        cluster.run(8_000);
+        assertEquals(List.of(), leaders(cluster));
+        String advice = left.api().view().warnings().toString();
+        assertTrue(advice.contains("--without 2,3"), advice);
+
+        left.kill();
+        left.adoptWithout(List.of(2, 3));
+        left.start();
+        cluster.await("a leader", left::leadsRegistry);
+
+        cluster.network().split(backup.older());
+        backup.older().forEach(VirtualNode::start);
+        cluster.run(8_000);
         cluster.network().split(List.of());
         cluster.run(8_000);
-
-        assertTrue(leaders(cluster).containsAll(backup.newer()));
         for (VirtualNode removed : backup.older()) {
             String warnings = removed.api().view().warnings().toString();
             assertTrue(warnings.contains("nodes [1] say that this node was removed"), warnings);
         }
+    }
+
+    @Test
+    @DisplayName("needs no word about removed nodes that are too few to elect a leader")
+    void fewRemovedNodes() {
+        Backup backup = restored(5, 3);
+        VirtualCluster cluster = backup.cluster();
+
+        backup.newer().forEach(VirtualNode::start);
+        cluster.node(3).loseDisk();
+        cluster.node(3).start();
+
+        cluster.await("a leader", () -> !leaders(cluster).isEmpty());
     }
 
     private static void assertWaitsFor(VirtualNode node, List<VirtualNode> missing) {

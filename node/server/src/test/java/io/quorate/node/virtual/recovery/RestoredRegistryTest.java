@@ -154,14 +154,33 @@ class RestoredRegistryTest {
     }
 
     @Test
-    @DisplayName("counts a node that starts without a copy, as its warning says")
-    void emptyNode() {
+    @DisplayName("gets no second leader with the help of a node without a copy that hears both sides")
+    void emptyNodeHearsBothSides() {
+        learner.loseDisk();
+        cluster.network().split(older, learner);
+        cluster.network().splitRaft(older);
+
+        cluster.all().forEach(VirtualNode::start);
+        cluster.run(8_000);
+
+        assertEquals(List.of(), leaders());
+        cluster.network().split(List.of());
+        cluster.await("a leader", () -> newer.stream().anyMatch(VirtualNode::leadsRegistry));
+    }
+
+    @Test
+    @DisplayName("goes on from a minority of copies when all other nodes have started without one, as its warning says")
+    void emptyNodes() {
         newer.forEach(VirtualNode::start);
         cluster.run(5_000);
         assertEquals(List.of(), leaders());
 
-        learner.loseDisk();
-        learner.start();
+        for (VirtualNode node : cluster.all()) {
+            if (!newer.contains(node)) {
+                node.loseDisk();
+                node.start();
+            }
+        }
 
         cluster.await("a leader", () -> newer.stream().anyMatch(VirtualNode::leadsRegistry));
     }
@@ -243,6 +262,30 @@ class RestoredRegistryTest {
         cluster.node(mute.value()).kill();
         startWithOneLeader(List.of(cluster.node(mute.value())));
         assertAllHave("early", "late");
+    }
+
+    /** The rules of this build let the candidate campaign, because it sees no older release and has most nodes. */
+    @ParameterizedTest(name = "of level {0}")
+    @ValueSource(ints = {2, 3})
+    @DisplayName("gives no vote to an older release, and says to upgrade it")
+    void olderCandidate(int level) {
+        VirtualNode candidate = older.get(0);
+        List<VirtualNode> side = withLearner(older);
+        side.subList(1, 4).forEach(node -> cluster.network().keepFromLeadingRegistry(node.id()));
+        cluster.network()
+                .speak((from, to, message) ->
+                        from.equals(candidate.id()) && message instanceof PeerMessage.Status status
+                                ? atLevel(level, status)
+                                : message);
+
+        side.forEach(VirtualNode::start);
+        cluster.run(8_000);
+
+        assertEquals(List.of(), leaders());
+        String warnings = older.get(1).api().view().warnings().toString();
+        assertTrue(warnings.contains("nodes [" + candidate.id().value() + "] run an older release"), warnings);
+        cluster.network().speak((from, to, message) -> message);
+        cluster.await("the upgraded node leads", candidate::leadsRegistry);
     }
 
     private static PeerMessage atLevel(int level, PeerMessage.Status status) {
