@@ -12,14 +12,23 @@ import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.raft.log.LogEntry;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
-/** Finds the deleted topics in the registry of a folder. After a missing or damaged object, it goes on at the next intact manifest. */
+/**
+ * Finds the deleted topics of one name in the registry of a folder. After a missing or damaged object, it goes on at the next intact
+ * manifest. A cluster may delete any number of topics, so only the last ones of other names are kept.
+ */
 public final class Deletions {
+    /** So many topics of other names are kept, for a refusal to list. */
+    public static final int LISTED = 10;
 
     /**
      * A topic as it was when it was deleted.
@@ -38,6 +47,9 @@ public final class Deletions {
     private final String name;
     private final ArchivedLog log;
     private final List<Deleted> deleted = new ArrayList<>();
+    private final Deque<Deleted> ofOtherNames = new ArrayDeque<>();
+    private final PlanMemory memory;
+    private long omitted;
     private final List<Gap> gaps = new ArrayList<>();
 
     /** Of the present entry. */
@@ -50,22 +62,28 @@ public final class Deletions {
     private long stampMillis;
     private Optional<StorageException> fault = Optional.empty();
 
-    private Deletions(Folder folder, String name) {
+    private Deletions(Folder folder, String name, PlanMemory memory) {
+        this.memory = memory;
         this.folder = folder;
         this.name = name;
         this.log = RegistryHistory.logOf(folder);
     }
 
     /** Blocks. The name is that for which {@link #gaps} count. */
-    public static Deletions in(Folder folder, String name) {
-        Deletions deletions = new Deletions(folder, name);
+    public static Deletions in(Folder folder, String name, PlanMemory memory) {
+        Deletions deletions = new Deletions(folder, name, memory);
         deletions.replay();
         return deletions;
     }
 
-    /** Of any name, the oldest first. */
+    /** All of the name, and then the last {@link #LISTED} of other names. Each part has the oldest first. */
     public List<Deleted> all() {
-        return deleted;
+        return Stream.concat(deleted.stream(), ofOtherNames.stream()).toList();
+    }
+
+    /** Counts the topics that were deleted within the folder's time, and are not in {@link #all}. */
+    public long omitted() {
+        return omitted;
     }
 
     /** Leaves out those that expiry may have made. */
@@ -159,7 +177,7 @@ public final class Deletions {
         List<ArchivedEnd> ends = MetadataCodec.decode(entry.payload()).change() instanceof Change.DeleteTopic delete
                 ? MetadataCodec.archivedEndsOf(delete)
                 : List.of();
-        deleted.add(new Deleted(topic, stampMillis, origin, registry.archive().getFolder(), ends));
+        keep(new Deleted(topic, stampMillis, origin, registry.archive().getFolder(), ends));
         boolean hadReceipt = registry.archive().getFolder() == folder.id()
                 && registry.archive().getUntilMs() > 0;
         if (topic.name().equals(name) && hadReceipt && stampMillis < folder.fromMillis()) {
@@ -167,6 +185,19 @@ public final class Deletions {
                     stampMillis,
                     stampMillis,
                     "the receipts from before its deletion at " + Instant.ofEpochMilli(stampMillis) + " are missing"));
+        }
+    }
+
+    private void keep(Deleted gone) {
+        if (gone.topic().name().equals(name)) {
+            long rows = 1L + gone.topic().partitions().size() + gone.ends().size();
+            memory.take(GroupName.METADATA, PlanMemory.ROW_BYTES * rows);
+            deleted.add(gone);
+            return;
+        }
+        ofOtherNames.add(gone);
+        if (ofOtherNames.size() > LISTED && ofOtherNames.remove().millis() >= folder.fromMillis()) {
+            omitted++;
         }
     }
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Counts what the plan of a restore keeps, and refuses the plan before the heap is full. The sizes are those of the objects on a
  * JVM with 64 bits, rounded up. Any thread.
  */
-final class PlanMemory {
+public final class PlanMemory {
     /** Each log, before its objects and entries. */
     static final int GROUP_BYTES = 4 << 10;
 
@@ -22,7 +22,7 @@ final class PlanMemory {
     private final long limitBytes;
     private final AtomicLong usedBytes = new AtomicLong();
 
-    PlanMemory(long limitBytes) {
+    public PlanMemory(long limitBytes) {
         this.limitBytes = limitBytes;
     }
 

@@ -17,8 +17,10 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.archive.api.TopicRestore;
 import io.quorate.node.archive.restore.ClusterRestore;
+import io.quorate.node.archive.restore.Deletions;
 import io.quorate.node.archive.restore.Folder;
 import io.quorate.node.archive.restore.Loss;
+import io.quorate.node.archive.restore.PlanMemory;
 import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.archive.restore.RestoreRequest;
 import io.quorate.node.archive.restore.RestoredTopic;
@@ -562,6 +564,30 @@ class RestoreLossesTest {
         assertTrue(refused.getMessage().contains("limit of 12 KiB of memory at ledger/0"), refused::getMessage);
         assertTrue(refused.cure().contains("-Xmx"));
         assertEquals(2, within.apply(20 << 10).cuts().size());
+    }
+
+    @Test
+    @DisplayName("of a topic keeps only the last deletions of other names, and counts those of its own name as memory")
+    void memoryOfDeletions() {
+        found(1);
+        source.awaitReceipt();
+        for (int topic = 0; topic < Deletions.LISTED + 3; topic++) {
+            source.cluster.create("job-" + topic, 1, 1, 0).value();
+            source.cluster.append(new TopicPartition("job-" + topic, 0), KeyedTopic.batch(1, 0, 0, "k=v"));
+            source.cluster.delete("job-" + topic).value();
+        }
+        source.awaitReceipt();
+        Folder folder = Folder.list(bucket).get(0);
+
+        assertEquals(
+                Deletions.LISTED,
+                Deletions.in(folder, "other", new PlanMemory(0)).all().size());
+        assertThrows(RecoveryRefusedException.class, () -> Deletions.in(folder, "job-0", new PlanMemory(0)));
+
+        String unknown = askForCopy("other", true, false).refusal().message();
+        assertTrue(unknown.contains("job-12") && unknown.contains("and 3 older ones"), unknown);
+        String plan = askForCopy("job-0", true, false).value().plan().toString();
+        assertTrue(plan.contains("offsets: 1"), plan);
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.quorate.node.archive.api.TopicRestore;
 import io.quorate.node.archive.restore.Deletions;
 import io.quorate.node.archive.restore.Deletions.Deleted;
 import io.quorate.node.archive.restore.Folder;
+import io.quorate.node.archive.restore.PlanMemory;
 import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.cluster.metadata.TopicState;
 import java.time.Instant;
@@ -25,7 +26,7 @@ import java.util.stream.Collectors;
 /** Collects the topics in the archive that a request may mean. A name can be deleted and created many times. Blocks. */
 final class Namesakes {
     /** A refusal lists this many topics. */
-    private static final int LISTED = 10;
+    private static final int LISTED = Deletions.LISTED;
 
     /** @param millis the time that a request names to get all of this topic */
     record Found(TopicState topic, long millis, Optional<Deleted> deletion, Supplier<RestorePoint> point) {
@@ -37,8 +38,14 @@ final class Namesakes {
     private final TopicRestore.Request request;
     private final List<Folder> lives = new ArrayList<>();
 
-    /** Of any name, the last one first. */
+    /** Those of the name, and the last ones of other names. The last one is first. */
     private final List<Deleted> deleted = new ArrayList<>();
+
+    /** For {@link #deleted}. */
+    private final PlanMemory memory = new PlanMemory(RestorePoint.Workers.ONE.memoryBytes());
+
+    /** Counts the older topics of other names. */
+    private long omitted;
 
     /** By the group id of partition 0, as the latest life has left each. */
     private final Map<Long, Found> found = new LinkedHashMap<>();
@@ -64,7 +71,8 @@ final class Namesakes {
     void add(Folder folder, long untilMillis, List<ArchivedEnd> flushed) {
         lives.add(folder);
         boolean hasTime = request.atMillis() != 0;
-        Deletions deletions = Deletions.in(folder, request.source());
+        Deletions deletions = Deletions.in(folder, request.source(), memory);
+        omitted += deletions.omitted();
         // A time tells the topic, and its cut finds out whether the registry reaches that far.
         if (!hasTime && deletions.faultAtEnd().isPresent()) {
             throw deletions.faultAtEnd().orElseThrow();
@@ -89,15 +97,19 @@ final class Namesakes {
         if (reaches(folder, untilMillis, atMillis) && (!hasTime || found.isEmpty())) {
             List<ArchivedEnd> ends = new ArrayList<>(flushed);
             deleted.stream().filter(gone -> hasHad(folder, gone)).forEach(gone -> ends.addAll(gone.ends()));
-            RestorePoint point = atMillis > untilMillis
+            Supplier<RestorePoint> cut = () -> atMillis > untilMillis
                     ? RestorePoint.ofTopicPastReceipt(folder, request.source(), atMillis, request.acceptsLoss())
                     : RestorePoint.ofTopic(folder, request.source(), atMillis, request.acceptsLoss(), ends);
+            RestorePoint point = cut.get();
+            // Each life may have another topic of the name, and at most one is restored. So only the first keeps its
+            // plan.
+            Supplier<RestorePoint> kept = found.isEmpty() ? () -> point : cut;
             point.registry()
                     .topic(request.source())
                     .filter(topic ->
                             point.registry().restores().unfinished(topic.name()).isEmpty())
                     .ifPresent(topic -> add(
-                            new Found(topic, atMillis, Optional.empty(), () -> point),
+                            new Found(topic, atMillis, Optional.empty(), kept),
                             point.registry().restores().of(topic.name())));
         }
     }
@@ -181,6 +193,7 @@ final class Namesakes {
         List<Deleted> kept = deleted.stream()
                 .filter(gone -> lives.stream().anyMatch(folder -> gone.millis() >= folder.fromMillis()))
                 .toList();
+        long older = Math.max(0, kept.size() - LISTED) + omitted;
         String listed = kept.stream()
                 .limit(LISTED)
                 .filter(gone -> lives.stream().anyMatch(folder -> has(folder, gone)))
@@ -193,7 +206,7 @@ final class Namesakes {
                                 + (listed.isEmpty()
                                         ? ", and no deleted one"
                                         : "; it has these deleted topics: " + listed)
-                                + (kept.size() > LISTED ? ", and " + (kept.size() - LISTED) + " older ones" : "")
+                                + (older > 0 ? ", and " + older + " older ones" : "")
                                 + aboutGaps())
                 .with("topic", request.source());
     }
