@@ -9,6 +9,7 @@ import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.State;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
 import io.quorate.node.cluster.diagnosis.Finding.Severity;
+import io.quorate.node.text.ShellWords;
 import io.quorate.node.text.TimeSpan;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;
@@ -109,6 +110,11 @@ final class ReplicaDiagnosis {
     }
 
     static String afterDamage(GroupView group, int node) {
+        if (!group.topic().isEmpty() && group.replicas().equals(List.of(node)) && !group.isOnlyOn(node)) {
+            // The replica that the move gives up cannot know what this one has written since.
+            return "if the repair does not end, `quorate topic accept-loss " + ShellWords.name(group.name())
+                    + "` continues without the damaged entries; check the disk of node " + node;
+        }
         return (group.isOnlyOn(node)
                         ? "no other replica can repair it, so waiting does not help;"
                         : "wait for the repair; if it happens again,")

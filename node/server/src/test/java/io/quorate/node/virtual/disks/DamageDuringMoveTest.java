@@ -14,6 +14,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.virtual.InspectedCluster;
 import io.quorate.node.virtual.StoredFrame;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
@@ -23,6 +24,7 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.AppendRequest;
+import io.quorate.v1.ClusterStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -42,13 +44,18 @@ class DamageDuringMoveTest {
 
     private final VirtualCluster cluster = new VirtualCluster(NODES.length);
     private final List<Payload> acknowledged = new ArrayList<>();
+    private InspectedCluster inspected;
     private boolean isJoint;
     private boolean hasRecovered;
 
     /** Node 5 leads the registry, has no replica, and hears of no finished move. */
     private void create(int replicas) {
+        create(replicas, () -> cluster.all().forEach(VirtualNode::start));
+    }
+
+    private void create(int replicas, Runnable startAll) {
         IntStream.range(1, 5).forEach(node -> cluster.network().keepFromLeadingRegistry(new NodeId(node)));
-        cluster.all().forEach(VirtualNode::start);
+        startAll.run();
         cluster.awaitReady();
         cluster.awaitRegistered();
         cluster.run(1_000);
@@ -218,9 +225,10 @@ class DamageDuringMoveTest {
     /** The target cannot know that it has not become the only voter, and taken records. So it needs the operator. */
     @ParameterizedTest(name = "its header: {0}")
     @ValueSource(booleans = {true, false})
-    @DisplayName("loses nothing by an accepted loss, if the joint entry rots as the last one of its only new voter")
+    @DisplayName(
+            "advises to accept the loss, which loses nothing, if the joint entry rots as the last one of its only new voter")
     void lastEntryOfTarget(boolean ofHeader) {
-        create(1);
+        create(1, () -> inspected = new InspectedCluster(cluster, "1"));
         cluster.network()
                 .drop((from, message) -> isJoint && from.value() == 2 && message instanceof PeerMessage.ForGroup);
         move(1, 1);
@@ -229,8 +237,14 @@ class DamageDuringMoveTest {
         List<StoredFrame> changes = StoredFrame.killAndList(cluster.node(2), EntryType.MEMBERSHIP);
         changes.get(changes.size() - 1).rot(ofHeader);
         cluster.network().drop((from, message) -> false);
-        startAll();
+        inspected.restart(cluster.node(2));
+        cluster.run(10_000);
         assertEquals(List.of(cluster.node(2)), holders(ClusterView.ReplicaRole.QUARANTINED::equals));
+        ClusterStatus status =
+                inspected.<ClusterStatus>ask(inspected.inspector::status).value();
+        assertTrue(status.getSentence().startsWith("unavailable"), status::toString);
+        assertTrue(
+                status.getFindingsList().toString().contains("quorate topic accept-loss orders/0"), status::toString);
 
         followAdvice();
 
