@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.diagnosis.Evidence;
@@ -35,6 +36,7 @@ import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.v1.DescribeClusterResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -232,6 +234,36 @@ public class NamespaceLimitsTest {
             spared.write(totals, "a=last");
             spared.commit();
         }
+    }
+
+    @Test
+    @DisplayName(
+            "at its limit of transactional ids lets one rest before it is forgotten, also while the time is unsure")
+    void idWithoutTime() {
+        start(1, Capacity.LARGE);
+        change(new AccessChange.CreateNamespace(shop(Map.of(Limit.TRANSACTIONAL_IDS, 1L))));
+        TopicPartition totals = cluster.topic("shop.totals");
+        cluster.all().forEach(node -> node.setClockAhead(3_600_000));
+        cluster.run(SETTLE_MILLIS);
+        TransactionalWriter busy = new TransactionalWriter(cluster, "shop.busy");
+
+        for (int round = 0; round < 3; round++) {
+            assertFalse(getsIdWithin("shop.new", 6));
+            busy.write(totals, "a=" + round);
+            busy.commit();
+        }
+
+        assertTrue(getsIdWithin("shop.new", 15));
+    }
+
+    private boolean getsIdWithin(String name, int seconds) {
+        List<Result<ProducerEpoch>> results = new ArrayList<>();
+        for (int second = 0; second < seconds; second++) {
+            cluster.all().forEach(node -> VirtualCluster.valueOf(node.api().service(TransactionApi.class))
+                    .init(name, "", 1_000, Optional.empty(), results::add));
+            cluster.run(1_000);
+        }
+        return results.stream().anyMatch(Result.Ok.class::isInstance);
     }
 
     @Test

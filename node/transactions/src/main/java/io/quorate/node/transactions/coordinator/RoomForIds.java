@@ -121,7 +121,7 @@ final class RoomForIds {
         int count = (int) Math.min(OFFERED, excess + Math.max(1, most / FREED_PART));
         // The choice comes first: a job whose own names are too young must not push out those of another.
         List<TransactionalId> chosen = Eviction.chooseByTime(offered, count).stream()
-                .takeWhile(id -> Math.abs(node.time().millis() - id.getUsedMs()) >= TransactionApi.MIN_REST_MILLIS)
+                .takeWhile(this::hasRested)
                 .toList();
         Gather.<TransactionalId, Result<CoordinatorAnswer>>all(
                 chosen,
@@ -130,5 +130,10 @@ final class RoomForIds {
                         new Result.Ok<>(CoordinatorAnswer.getDefaultInstance()),
                         done),
                 results -> then.accept(chosen.isEmpty()));
+    }
+
+    /** A coordinator offers a name without a time only while it is too young. */
+    private boolean hasRested(TransactionalId id) {
+        return id.getUsedMs() != 0 && Math.abs(node.time().millis() - id.getUsedMs()) >= TransactionApi.MIN_REST_MILLIS;
     }
 }

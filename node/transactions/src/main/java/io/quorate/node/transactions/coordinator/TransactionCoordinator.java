@@ -68,6 +68,9 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
         }
     }
 
+    /** This leader has known the use at this index since this monotonic time. */
+    private record Use(long index, long knownNanos) {}
+
     private final GuardedLoop loop;
     private final ClusterClock time;
     private final TransactionStateMachine machine;
@@ -79,6 +82,9 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
 
     /** The commits of the classic protocol that their producers may still repeat. */
     private final Map<String, Known> committed = new LinkedHashMap<>();
+
+    /** The last uses that have no time, because the clocks did not agree. */
+    private final Map<String, Use> untimed = new LinkedHashMap<>();
 
     private final Map<String, Ending> endings = new LinkedHashMap<>();
     /** The names whose Done is on its way into the log. */
@@ -241,10 +247,22 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
                             .toList();
                     return new Result.Ok<>(CoordinatorAnswer.newBuilder()
                             .setNumber(machine.names().of(prefix))
-                            .addAllIds(Eviction.choose(own, RoomForIds.OFFERED))
+                            .addAllIds(Eviction.choose(own, RoomForIds.OFFERED).stream()
+                                    .map(this::withTimeIfRested)
+                                    .toList())
                             .build());
                 },
                 answer);
+    }
+
+    /** A use without a time counts as just made. So it gets one when it has rested by the monotonic clock, which needs no peers. */
+    private TransactionalId withTimeIfRested(TransactionalId id) {
+        Use use = untimed.get(id.getName());
+        long restedMillis =
+                use == null ? 0 : TimeUnit.NANOSECONDS.toMillis(loop.clock().nanoTime() - use.knownNanos());
+        return restedMillis < TransactionApi.MIN_REST_MILLIS
+                ? id
+                : id.toBuilder().setUsedMs(time.millis() - restedMillis).build();
     }
 
     /** Has no effect if the name was used after this index. */
@@ -351,6 +369,12 @@ final class TransactionCoordinator implements CoordinatorType.Service<Transactio
         TransactionalId id = Objects.requireNonNullElse(machine.find(name), TransactionalId.getDefaultInstance());
         follow(open, name, id.hasOpen(), id.getOpen()).ifPresent(begun -> timeOutAfter(leftMillis(id), name, begun));
         follow(committed, name, TransactionRules.hasCommittedInItsEpoch(id), id.getLast());
+        Use known = untimed.get(name);
+        if (id.getUsedIndex() == 0 || id.getUsedMs() != 0) {
+            untimed.remove(name);
+        } else if (known == null || known.index() != id.getUsedIndex()) {
+            untimed.put(name, new Use(id.getUsedIndex(), loop.clock().nanoTime()));
+        }
         Ending ending = endings.get(name);
         if (!TransactionRules.isEnding(id)) {
             endings.remove(name);
