@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -68,7 +69,9 @@ final class NodeAdoptVerb extends Verb {
                     terminal(),
                     "node " + owner.nodeId() + " of cluster '" + owner.clusterId() + "' continues with the data in "
                             + path);
-            warning.ifPresent(text -> terminal().error("warning: " + text));
+            Stream.of(warning, Adoption.warningOfRemoved(new NioDisk(), path))
+                    .flatMap(Optional::stream)
+                    .forEach(text -> terminal().error("warning: " + text));
             return ExitCode.OK;
         } catch (RecoveryRefusedException e) {
             throw new CliException(

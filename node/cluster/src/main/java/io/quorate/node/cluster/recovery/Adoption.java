@@ -15,6 +15,7 @@ import io.quorate.node.api.InternalTopic;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.LifeCodec;
+import io.quorate.node.cluster.admission.LifeFile;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.replication.compaction.BaseFiles;
@@ -29,6 +30,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Records an operator's promise that a copied or restored data directory is the newest one. Nodes cannot check this
@@ -106,6 +108,21 @@ public final class Adoption {
                         .map(used -> Plan.describeTransactions(true));
             }
         });
+    }
+
+    /** Names the removed nodes for which an adopted directory may wait, so that the operator knows it before the start. */
+    public static Optional<String> warningOfRemoved(Disk disk, Path directory) {
+        StoredLife life = new LifeFile(disk, directory).read();
+        List<Integer> removed = life.getRemovedNodeIdsList();
+        return removed.isEmpty() || !life.getLife().getTentative()
+                ? Optional.empty()
+                : Optional.of("the cluster may wait for nodes " + removed + ", which were removed or leaving; if they"
+                        + " stay off for good, repeat this command with " + without(removed) + " added");
+    }
+
+    /** The option of the command that leaves these nodes out. */
+    static String without(List<Integer> nodes) {
+        return "--without " + nodes.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
     private static Optional<MetadataStateMachine> registryOf(StoppedNode node) {

@@ -4,11 +4,11 @@ package io.quorate.node.cluster.recovery;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -77,19 +77,23 @@ final class UnheardNodes {
                 : waitFor(unheard, "the restored copies name different voters");
     }
 
+    /** A removed node must stay off. With an empty or unadopted directory, it could begin a history of its own. */
     private Optional<String> waitFor(List<Integer> nodes, String why) {
-        String former = nodes.stream()
-                .map(NodeId::new)
-                .filter(node -> removed.contains(node)
-                        && membersOf(own).map(MemberId::node).noneMatch(node::equals))
-                .map(node -> String.valueOf(node.value()))
-                .collect(Collectors.joining(","));
-        return Optional.of(why + ", so the registry waits for nodes " + nodes
-                + ": start them, with an empty directory if they have no copy"
-                + (former.isEmpty()
-                        ? ""
-                        : "; if the removed ones stay off for good, stop each node, and repeat its adoption with --without "
-                                + former));
+        List<Integer> members = unheardOf(membersOf(own));
+        List<Integer> former = nodes.stream()
+                .filter(node -> removed.contains(new NodeId(node)) && !members.contains(node))
+                .toList();
+        List<Integer> toStart =
+                nodes.stream().filter(node -> !former.contains(node)).toList();
+        List<String> cures = new ArrayList<>();
+        if (!toStart.isEmpty()) {
+            cures.add("start nodes " + toStart + ", with an empty directory if they have no copy");
+        }
+        if (!former.isEmpty()) {
+            cures.add("keep the removed nodes off for good, stop the others, and repeat each adoption with "
+                    + Adoption.without(former) + " added");
+        }
+        return Optional.of(why + ", so the registry waits for nodes " + nodes + ": " + String.join("; ", cures));
     }
 
     private boolean showsCopy(NodeId node) {

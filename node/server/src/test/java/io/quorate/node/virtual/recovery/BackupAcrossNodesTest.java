@@ -2,6 +2,7 @@
 package io.quorate.node.virtual.recovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
@@ -130,6 +131,8 @@ class BackupAcrossNodesTest {
         assertEquals(List.of(), leaders(cluster));
         String advice = left.api().view().warnings().toString();
         assertTrue(advice.contains("--without 2,3"), advice);
+        // Two empty founders, or two that were not adopted, are a majority of the former cluster.
+        assertFalse(advice.contains("start"), advice);
 
         left.kill();
         left.adoptWithout(List.of(2, 3));
@@ -145,6 +148,20 @@ class BackupAcrossNodesTest {
             String warnings = removed.api().view().warnings().toString();
             assertTrue(warnings.contains("nodes [1] say that this node was removed"), warnings);
         }
+    }
+
+    @Test
+    @DisplayName("advises to start a member although it was left out, and to add a removed node to those left out")
+    void leftOutInPart() {
+        Backup backup = restored(5, 3);
+        VirtualCluster cluster = backup.cluster();
+        VirtualNode first = cluster.node(1);
+        first.adoptWithout(List.of(2, 3, 4));
+        first.start();
+        cluster.run(8_000);
+
+        String advice = first.api().view().warnings().toString();
+        assertTrue(advice.contains("start nodes [2, 3],") && advice.contains("with --without 5 added"), advice);
     }
 
     @Test
