@@ -163,6 +163,7 @@ class CrowdedPortsTest {
 
         Target(int loops, Map<String, String> more) {
             Map<String, String> settings = new HashMap<>(more);
+            settings.put("QUORATE_JAVA_OPTS", String.join(" ", QuorateProcess.QUICK_OPTIONS));
             settings.put("QUORATE_THREADS_IO_LOOPS", Integer.toString(loops));
             settings.put("QUORATE_HTTP_LISTEN", "127.0.0.1:" + ports.get(0));
             settings.put("QUORATE_METRICS_LISTEN", "127.0.0.1:" + ports.get(1));

@@ -103,16 +103,9 @@ class KilledWorkersTest {
     }
 
     private Process start(Path file) throws IOException {
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-Xmx128m",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        PoisonedWorker.class.getName(),
-                        cluster.uri(),
-                        file.toString())
+        List<String> command = new ArrayList<>(QuorateProcess.launcherOf(PoisonedWorker.class));
+        command.addAll(List.of(cluster.uri(), file.toString()));
+        return new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(
                         directory.resolve("workers.log").toFile()))

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -32,6 +33,17 @@ final class QuorateProcess {
             .filter(entry -> !entry.endsWith("test-classes"))
             .collect(Collectors.joining(File.pathSeparator));
 
+    /** For a JVM that lives for seconds. These options change no limit. */
+    static final List<String> QUICK_OPTIONS = List.of(
+            "-XX:TieredStopAtLevel=1",
+            // At a random address, Java would have to rewrite most of the archive.
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:ArchiveRelocationMode=0",
+            // The archive lacks the clients of the buckets, which are large.
+            "-XX:-BytecodeVerificationRemote",
+            // Each growth would take a full collection.
+            "-XX:MetaspaceSize=128m");
+
     /** An optional {@code bin/quorate} to run, so that measurements use the shipped JVM options. */
     private static final String LAUNCHER = System.getProperty("live.quorate", "");
 
@@ -42,29 +54,40 @@ final class QuorateProcess {
     }
 
     /** Uses the distribution's archive of classes if there is one, which halves the time of each start. */
-    private static List<String> fromClassPath() {
+    private static List<String> java(String... arguments) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                // At a random address, Java would have to rewrite most of the archive.
-                "-XX:+UnlockDiagnosticVMOptions",
-                "-XX:ArchiveRelocationMode=0",
                 "-Xlog:disable",
                 "-Djava.locale.providers=SPI",
                 "-XX:Tier3InvocationThreshold=1000",
                 "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
                 "-Xmx256m"));
+        command.addAll(QUICK_OPTIONS);
         command.addAll(ioLoops());
-        String archive = "lib/quorate-java-" + System.getProperty("java.version") + ".jsa";
-        command.addAll(ShippedLauncher.distribution()
-                .filter(home -> Files.exists(home.resolve(archive)))
-                .map(home -> List.of(
-                        "-XX:SharedArchiveFile=" + home.resolve(archive),
-                        "-jar",
-                        home.resolve("lib/quorate-cli.jar").toString()))
-                .orElse(List.of("-cp", CLASS_PATH, "io.quorate.cli.Main")));
+        ShippedLauncher.distribution()
+                .map(home -> home.resolve("lib/quorate-java-" + System.getProperty("java.version") + ".jsa"))
+                .filter(Files::exists)
+                // The verb dev passes the property on to its nodes.
+                .ifPresent(archive ->
+                        command.addAll(List.of("-XX:SharedArchiveFile=" + archive, "-Dquorate.cds=" + archive)));
+        command.addAll(List.of(arguments));
         return command;
+    }
+
+    private static Optional<String> jar() {
+        return ShippedLauncher.distribution()
+                .map(home -> home.resolve("lib/quorate-cli.jar").toString());
+    }
+
+    private static List<String> fromClassPath() {
+        return jar().map(jar -> java("-jar", jar)).orElseGet(() -> java("-cp", CLASS_PATH, Main.class.getName()));
+    }
+
+    /** The launcher of a program of the tests. Java uses the archive only if the class path begins with its jar. */
+    static List<String> launcherOf(Class<?> program) {
+        String first = jar().map(jar -> jar + File.pathSeparator).orElse("");
+        return java("-cp", first + System.getProperty("java.class.path"), program.getName());
     }
 
     /** How commands are started, unless a test says otherwise. */
