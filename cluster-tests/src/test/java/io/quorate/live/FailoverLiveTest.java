@@ -32,9 +32,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,17 +49,41 @@ import org.slf4j.LoggerFactory;
 /** Kills, freezes and restarts real processes while the Java client writes. */
 @DisplayName("A cluster of three processes")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FailoverLiveTest {
     private static final Logger LOG = LoggerFactory.getLogger(FailoverLiveTest.class);
     private static final int KILLS = 5;
     private static final long RECORDS_LEAST = 100_000;
     private static final long RECORDS_PER_STEP = 5_000;
+    private static final String FROZEN = "frozen";
+    private static final String RESTARTED = "restarted";
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private static Path sharedDirectory;
+
+    private static LiveCluster shared;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
+    /** The cluster of the tests with a tag. It starts only if one of them runs. */
+    private static LiveCluster shared() {
+        if (shared == null) {
+            shared = LiveCluster.start(sharedDirectory, 3);
+        }
+        return shared;
+    }
+
+    @AfterAll
+    static void stop() {
+        if (shared != null) {
+            shared.close();
+        }
+    }
+
     /** Has no tag, so that the README's test command kills real leaders. */
     @Test
+    @Order(0)
     @DisplayName("holds every acknowledged record once and in order, though its leaders are killed again and again")
     void killedLeaders() throws Exception {
         try (LiveCluster cluster = LiveCluster.start(directory, 3);
@@ -83,19 +112,20 @@ class FailoverLiveTest {
 
     @Test
     @Tag("scenarios")
+    @Order(2)
     @DisplayName("replaces a frozen leader, and fences it when it wakes up")
     void pausedLeader() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect()) {
-            PartitionInfo former = cluster.createTopic(client, "orders");
+        LiveCluster cluster = shared();
+        try (QuorateClient client = cluster.connect()) {
+            PartitionInfo former = cluster.createTopic(client, FROZEN);
             LiveCluster.Node paused = cluster.node(former.leaderId());
             ManagedChannel channel = Grpc.newChannelBuilder(paused.clientAddress(), InsecureChannelCredentials.create())
                     .build();
-            try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {
+            try (NumberedLoad load = NumberedLoad.inSteps(client, FROZEN, 0)) {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
 
                 paused.process().pause();
-                PartitionInfo successor = cluster.awaitLeader(client, "orders", 0, former.generation() + 1);
+                PartitionInfo successor = cluster.awaitLeader(client, FROZEN, 0, former.generation() + 1);
                 load.awaitProgress("without the stopped leader", RECORDS_PER_STEP);
                 paused.process().resume();
 
@@ -114,7 +144,7 @@ class FailoverLiveTest {
     /** Appends in a past generation and returns the reason of the refusal. An acknowledgement fails the test. */
     private static String reasonOfRefusedAppend(ManagedChannel channel, long generation) throws IOException {
         AppendRequest request = AppendRequest.newBuilder()
-                .setTopic("orders")
+                .setTopic(FROZEN)
                 .setGeneration(generation)
                 .setRecords(PlainRecords.newBuilder().addRecords(PlainRecord.getDefaultInstance()))
                 .build();
@@ -135,11 +165,16 @@ class FailoverLiveTest {
 
     @Test
     @Tag("scenarios")
+    @Order(3) // It leaves a node dead.
     @DisplayName("refuses appends within their deadline when two nodes are down, names them, and recovers")
     void noQuorum() {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect()) {
-            cluster.createTopic(client, "orders");
+        LiveCluster cluster = shared();
+        try (QuorateClient client = cluster.connect()) {
+            // The advice names the nodes in the order of the replicas.
+            String others = cluster.createTopic(client, "orders").replicas().stream()
+                    .filter(node -> node != 1)
+                    .map(String::valueOf)
+                    .collect(Collectors.joining(" and "));
             cluster.node(2).process().kill();
             cluster.node(3).process().kill();
 
@@ -157,7 +192,7 @@ class FailoverLiveTest {
                             explained.output().contains("1 of its 3 replicas can take part, 2 are needed"),
                             explained.toString()),
                     () -> assertTrue(
-                            explained.output().contains("bring back one of nodes 2 and 3"), explained.toString()),
+                            explained.output().contains("bring back one of nodes " + others), explained.toString()),
                     () -> assertTrue(
                             explained.output().contains("ago node 1 lost the connection with node 2"),
                             explained.toString()));
@@ -207,19 +242,20 @@ class FailoverLiveTest {
     private static boolean takesPart(NodeAnswer node) {
         return node.view().stream()
                 .flatMap(view -> view.localGroups().stream())
-                .anyMatch(group -> group.topic().equals("orders")
+                .anyMatch(group -> group.topic().equals(RESTARTED)
                         && List.of("LEADER", "FOLLOWER").contains(group.role())
                         && group.leaderId() != 0);
     }
 
     @Test
     @Tag("scenarios")
+    @Order(1) // It reads the logs from their start.
     @DisplayName("is restarted node by node with SIGTERM under load, logs no error, and loses and doubles nothing")
     void rollingRestart() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3);
-                QuorateClient client = cluster.connect()) {
-            cluster.createTopic(client, "orders");
-            try (NumberedLoad load = new NumberedLoad(client, "orders", 0)) {
+        LiveCluster cluster = shared();
+        try (QuorateClient client = cluster.connect()) {
+            cluster.createTopic(client, RESTARTED);
+            try (NumberedLoad load = NumberedLoad.inSteps(client, RESTARTED, 0)) {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
                 for (LiveCluster.Node node : cluster.nodes()) {
                     node.process().terminate();

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -30,10 +31,17 @@ final class NumberedLoad implements AutoCloseable {
     private static final Duration DELIVERY_LIMIT = Duration.ofSeconds(60);
     private static final int VALUE_BYTES = 100;
 
+    /** A test causes its next fault within this time after a step. */
+    private static final long RUN_ON_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private static final int RESTING_BURST = 50;
+    private static final int RESTING_BURSTS_PER_SECOND = 10;
+
     private final QuorateClient client;
     private final String topic;
     private final int ratePerSecond;
     private final int burst;
+    private final boolean rests;
     private final Producer producer;
     private final Thread thread;
     private final AtomicBoolean stopped = new AtomicBoolean();
@@ -46,6 +54,9 @@ final class NumberedLoad implements AutoCloseable {
 
     private final AtomicLong longestPauseNanos = new AtomicLong();
 
+    /** The last time at which {@link #awaitProgress} has looked. */
+    private volatile long awaitedNanos = System.nanoTime();
+
     /** Writes at full speed. */
     NumberedLoad(QuorateClient client, String topic, int partition) {
         this(client, topic, partition, 0);
@@ -53,20 +64,30 @@ final class NumberedLoad implements AutoCloseable {
 
     /** @param ratePerSecond records per second, or 0 for full speed. After a pause the load catches up. */
     NumberedLoad(QuorateClient client, String topic, int partition, int ratePerSecond) {
-        this(client, topic, partition, ratePerSecond, 1);
+        this(client, topic, partition, ratePerSecond, 1, false);
     }
 
     /** Writes 10,000 records a second, in bursts that leave the processors to the nodes that start meanwhile. */
     static NumberedLoad steady(QuorateClient client, String topic, int partition) {
-        return new NumberedLoad(client, topic, partition, 10_000, 250);
+        return new NumberedLoad(client, topic, partition, 10_000, 250, false);
     }
 
     /** Writes ten bursts a second. A cold node spends its time on appends, however few records they have. */
     static NumberedLoad inBursts(QuorateClient client, String topic, int partition, int ratePerSecond) {
-        return new NumberedLoad(client, topic, partition, ratePerSecond, ratePerSecond / 10);
+        return new NumberedLoad(client, topic, partition, ratePerSecond, ratePerSecond / 10, false);
     }
 
-    private NumberedLoad(QuorateClient client, String topic, int partition, int ratePerSecond, int burst) {
+    /**
+     * Writes at full speed during each {@link #awaitProgress} and for a moment after it, so that a fault meets appends under way.
+     * Otherwise it writes 500 records a second. So a long wait for a node adds few records, which the test has to read again.
+     */
+    static NumberedLoad inSteps(QuorateClient client, String topic, int partition) {
+        return new NumberedLoad(client, topic, partition, 0, RESTING_BURST, true);
+    }
+
+    private NumberedLoad(
+            QuorateClient client, String topic, int partition, int ratePerSecond, int burst, boolean rests) {
+        this.rests = rests;
         this.burst = burst;
         this.client = client;
         this.topic = topic;
@@ -90,6 +111,9 @@ final class NumberedLoad implements AutoCloseable {
         while (!stopped.get()) {
             long number = sent.getAndIncrement();
             pace.await(number - number % burst);
+            if (rests && number % burst == 0 && System.nanoTime() - awaitedNanos > RUN_ON_NANOS) {
+                new Pace(RESTING_BURSTS_PER_SECOND).await(1);
+            }
             try {
                 producer.send(
                         LogRecord.of(
@@ -132,10 +156,10 @@ final class NumberedLoad implements AutoCloseable {
     /** Waits for this number of further acknowledgements. */
     void awaitProgress(String when, long records) {
         long goal = acknowledged() + records;
-        Await.until(
-                records + " more records are acknowledged " + when,
-                LiveCluster.FAILOVER_LIMIT,
-                () -> acknowledged() >= goal);
+        Await.until(records + " more records are acknowledged " + when, LiveCluster.FAILOVER_LIMIT, () -> {
+            awaitedNanos = System.nanoTime();
+            return acknowledged() >= goal;
+        });
     }
 
     /** Stops sending, waits for all acknowledgements, and returns the number of records. */

@@ -56,7 +56,7 @@ class PausedReadersLiveTest {
             fill(client, "backlog");
             LiveCluster.Node node = cluster.node(1);
             try (PausingReaders readers = new PausingReaders(node.clientAddress(), "backlog", List.of(0), READERS);
-                    NumberedLoad load = NumberedLoad.steady(client, "orders", 0)) {
+                    NumberedLoad load = NumberedLoad.inSteps(client, "orders", 0)) {
                 load.awaitProgress("beside the paused readers", 20_000);
                 assertEquals(RECORDS, count(client, "backlog"), "records that another reader got");
                 load.awaitProgress("later", 20_000);

@@ -67,7 +67,7 @@ class ReplicaReadLiveTest {
                     .mapToInt(Integer::intValue)
                     .filter(id -> id != led.leaderId())
                     .toArray();
-            try (NumberedLoad load = new NumberedLoad(client, "orders", 0);
+            try (NumberedLoad load = NumberedLoad.inSteps(client, "orders", 0);
                     Reader tail = client.reader("orders", 0, of(followers[0], Position.earliest(), true))) {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
                 for (int node : followers) {
