@@ -84,11 +84,21 @@ class BadInputLiveTest {
     @MethodSource("verbs")
     @DisplayName("refuses a request with its reason and its exit code:")
     void refusesRequests(String what, int exitCode, String reason, String[] arguments) {
-        QuorateProcess.Outcome outcome = cluster.quorate(QuorateProcess.usualLauncher(), arguments);
+        QuorateProcess.Outcome outcome = cluster.quorate(arguments);
 
         assertAll(
                 () -> assertEquals(exitCode, outcome.exitCode(), outcome.toString()),
                 () -> assertTrue(outcome.errors().startsWith("error[" + reason + "]: "), outcome.toString()));
+    }
+
+    @Test
+    @DisplayName("refuses a command in a process of its own in the same way, and that prints nothing before the reason")
+    void refusesProcess() {
+        QuorateProcess.Outcome outcome =
+                cluster.quorate(QuorateProcess.usualLauncher(), "append", "nope", small.toString());
+
+        assertEquals(4, outcome.exitCode(), outcome::toString);
+        assertTrue(outcome.errors().startsWith("error[UNKNOWN_TOPIC]: "), outcome::toString);
     }
 
     static Stream<Arguments> servers() {

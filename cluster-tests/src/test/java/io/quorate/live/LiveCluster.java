@@ -4,6 +4,7 @@ package io.quorate.live;
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.testkit.NodeInThisJvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
@@ -23,7 +24,10 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A cluster of processes on this machine. Each node has free ports and a directory of its own. */
+/**
+ * A cluster of processes on this machine. Each node has free ports and a directory of its own. A story that needs no signal,
+ * limit or launcher can have its nodes in this JVM: see {@link #startInThisJvm}.
+ */
 public final class LiveCluster implements AutoCloseable {
     /**
      * Ports are below the range for outgoing connections. In that range, a client that dials a stopped node may get the
@@ -59,6 +63,8 @@ public final class LiveCluster implements AutoCloseable {
     /** 0: the nodes have no zones. */
     private int zones;
 
+    private boolean isInThisJvm;
+
     /** One node. Its addresses and directory stay when its process restarts. */
     final class Node {
         private final int id;
@@ -67,7 +73,10 @@ public final class LiveCluster implements AutoCloseable {
         private final Path data;
         private final Path log;
         private final boolean joins;
+
+        // The last start has set one of these two.
         private QuorateProcess process;
+        private NodeInThisJvm inThisJvm;
 
         /** 0: the node serves no HTTP. */
         private int httpPort;
@@ -150,16 +159,49 @@ public final class LiveCluster implements AutoCloseable {
         }
 
         void startWithFiles(int files) {
-            process = QuorateProcess.start(limitedTo(files, launcher), environment(), log, log, "server");
+            start(limitedTo(files, launcher));
         }
 
         void start() {
-            start(launcher);
+            if (isInThisJvm) {
+                startInThisJvm();
+            } else {
+                start(launcher);
+            }
+        }
+
+        void startInThisJvm() {
+            process = null;
+            inThisJvm = new NodeInThisJvm(environment(), log);
         }
 
         /** Starts the node on the same data with another launcher, for example that of another release. */
         void start(List<String> other) {
+            inThisJvm = null;
             process = QuorateProcess.start(other, environment(), log, log, "server");
+        }
+
+        boolean isAlive() {
+            return process != null ? process.isAlive() : inThisJvm != null && inThisJvm.isAlive();
+        }
+
+        /** Returns when the node is gone. */
+        void kill() {
+            if (process != null) {
+                process.kill();
+            } else if (inThisJvm != null) {
+                inThisJvm.kill();
+            }
+        }
+
+        /** Asks the node to end, and waits for that. */
+        void stop() {
+            if (process != null) {
+                process.terminate();
+                process.awaitExit(Await.HANG);
+            } else {
+                inThisJvm.stop();
+            }
         }
     }
 
@@ -181,6 +223,13 @@ public final class LiveCluster implements AutoCloseable {
     /** Starts a cluster with additional settings, given as environment variables. */
     static LiveCluster start(Path directory, int size, Map<String, String> settings) {
         return start(directory, size, settings, QuorateProcess.usualLauncher());
+    }
+
+    /** Starts a cluster whose nodes have no {@link Node#process}. */
+    static LiveCluster startInThisJvm(Path directory, int size, Map<String, String> settings) {
+        LiveCluster cluster = new LiveCluster(directory, settings, List.of());
+        cluster.isInThisJvm = true;
+        return start(cluster, size, false);
     }
 
     /** Starts a cluster with the JVM options of the shipped launcher. */
@@ -326,15 +375,13 @@ public final class LiveCluster implements AutoCloseable {
         StringBuilder text = new StringBuilder();
         for (Node node : nodes) {
             String log = node.log();
-            text.append("\n--- node ")
-                    .append(node.id)
-                    .append(node.process != null && node.process.isAlive() ? ":\n" : ", not running:\n");
+            text.append("\n--- node ").append(node.id).append(node.isAlive() ? ":\n" : ", not running:\n");
             text.append(log.substring(Math.max(0, log.length() - 4_000)));
         }
         return text.toString();
     }
 
-    /** Kills all processes. All signals are sent first, so that an interrupted test leaves no process behind. */
+    /** Kills all nodes. All signals are sent first, so that an interrupted test leaves no process behind. */
     @Override
     public void close() {
         OPEN.remove(this);
@@ -343,11 +390,7 @@ public final class LiveCluster implements AutoCloseable {
                 node.process.signalKill();
             }
         }
-        for (Node node : nodes) {
-            if (node.process != null) {
-                node.process.kill();
-            }
-        }
+        nodes.forEach(Node::kill);
     }
 
     /**

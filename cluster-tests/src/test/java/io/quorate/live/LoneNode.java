@@ -7,12 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.quorate.live.QuorateProcess.Outcome;
+import io.quorate.testkit.NodeInThisJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -30,6 +32,7 @@ final class LoneNode implements AutoCloseable {
     private final List<String> wrapper = new ArrayList<>();
     private final List<String> arguments = new ArrayList<>(List.of("server"));
     private Optional<QuorateProcess> process = Optional.empty();
+    private Optional<NodeInThisJvm> inThisJvm = Optional.empty();
 
     LoneNode(Path launcher, Path directory) throws IOException {
         this.launcher = launcher;
@@ -39,7 +42,9 @@ final class LoneNode implements AutoCloseable {
         set("cluster.nodes", "1@" + freeAddress()).set("client.listen", freeAddress());
         set("log.segment_bytes", "1MiB").set("log.zero_ahead_bytes", "0");
         variable("HOME", Files.createDirectory(file("home"))).variable("TMPDIR", "");
-        variable("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djdk.net.hosts.file=" + file("hosts"));
+        variable(
+                "QUORATE_JAVA_OPTS",
+                String.join(" ", QuorateProcess.QUICK_OPTIONS) + " -Djdk.net.hosts.file=" + file("hosts"));
         names();
     }
 
@@ -97,6 +102,17 @@ final class LoneNode implements AutoCloseable {
         List<String> command = new ArrayList<>(wrapper);
         command.add(launcher.toString());
         process = Optional.of(QuorateProcess.start(command, environment, log, log, serverArguments()));
+        return this;
+    }
+
+    /** For a trial that needs only settings: no names, variables, options or limits. Returns when the node is ready. */
+    LoneNode startInThisJvm() {
+        Map<String, String> variables = new TreeMap<>();
+        settings.forEach(
+                (key, value) -> variables.put("QUORATE_" + key.replace('.', '_').toUpperCase(Locale.ROOT), value));
+        NodeInThisJvm node = new NodeInThisJvm(variables, log);
+        inThisJvm = Optional.of(node);
+        Await.until("the node is ready", LiveCluster.START_LIMIT, node::isReady);
         return this;
     }
 
@@ -183,5 +199,6 @@ final class LoneNode implements AutoCloseable {
     @Override
     public void close() {
         process.ifPresent(QuorateProcess::kill);
+        inThisJvm.ifPresent(NodeInThisJvm::kill);
     }
 }

@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Changes the nodes of a real cluster with the command while the Java client writes. */
-@DisplayName("The members of a cluster of processes")
+@DisplayName("The members of a cluster")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("scenarios")
 class MembersLiveTest {
@@ -103,7 +103,7 @@ class MembersLiveTest {
     @DisplayName(
             "give a topic the copies that the status advises under load, and take them away, and lose and double nothing")
     void replicasRiseAndFall() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3, LiveCluster.SLOW_TICKS);
+        try (LiveCluster cluster = LiveCluster.startInThisJvm(directory, 3, LiveCluster.SLOW_TICKS);
                 QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 1);
             cluster.awaitLeader(client, "orders", 0, 1);
@@ -116,7 +116,7 @@ class MembersLiveTest {
 
                 run(cluster, advice.group(1).split(" "));
                 awaitReplicas(client, 3);
-                cluster.node(first).process().kill();
+                cluster.node(first).kill();
                 load.awaitProgress("without the first replica", RECORDS_PER_STEP);
 
                 run(cluster, "topic", "alter", "orders", "--replicas", "1");
@@ -144,7 +144,7 @@ class MembersLiveTest {
             "grow from three to five and back to the same three, and are replaced by others, the leader first, under load,"
                     + " and lose and double nothing")
     void growAndBackAndReplace() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3, LiveCluster.SLOW_TICKS);
+        try (LiveCluster cluster = LiveCluster.startInThisJvm(directory, 3, LiveCluster.SLOW_TICKS);
                 QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             cluster.awaitLeader(client, "orders", 0, 1);
@@ -169,7 +169,7 @@ class MembersLiveTest {
                     Await.until("node " + id + " is gone", CHANGE_LIMIT, () -> isGone(client, id));
                     load.awaitProgress("without node " + id, RECORDS_PER_STEP);
                     tellPause("node " + id + " removed", load);
-                    cluster.node(id).process().kill();
+                    cluster.node(id).kill();
                 }
 
                 load.awaitProgress("on 1, 2 and 3", RECORDS_PER_STEP);
@@ -178,13 +178,13 @@ class MembersLiveTest {
                 changes.join();
                 run(cluster, "node", "replace", Integer.toString(leader), "--with", "6");
                 Await.until("node " + leader + " is gone", CHANGE_LIMIT, () -> isGone(client, leader));
-                cluster.node(leader).process().kill();
+                cluster.node(leader).kill();
                 load.awaitProgress("with node 6 in the place of node " + leader, RECORDS_PER_STEP);
                 tellPause("the leader's node was replaced", load);
 
                 // A machine that is lost for good.
                 int lost = leader == 3 ? 2 : 3;
-                cluster.node(lost).process().kill();
+                cluster.node(lost).kill();
                 changes.join();
                 client.admin().replaceNode(lost, 7);
                 Await.until("node " + lost + " is gone", CHANGE_LIMIT, () -> isGone(client, lost));
@@ -203,7 +203,7 @@ class MembersLiveTest {
     @Test
     @DisplayName("accept a node that lost its disk only after its readmission, and lose and double nothing")
     void killedAndWiped() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3, LiveCluster.SLOW_TICKS);
+        try (LiveCluster cluster = LiveCluster.startInThisJvm(directory, 3, LiveCluster.SLOW_TICKS);
                 QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             PartitionInfo led = cluster.awaitLeader(client, "orders", 0, 1);
@@ -211,7 +211,7 @@ class MembersLiveTest {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
                 int victim = led.leaderId();
 
-                cluster.node(victim).process().kill();
+                cluster.node(victim).kill();
                 wipe(cluster.node(victim).data());
                 cluster.node(victim).start();
                 Await.until("the loss is seen", CHANGE_LIMIT, () -> nodes(client).stream()
@@ -230,7 +230,7 @@ class MembersLiveTest {
                 tellPause("readmitted", load);
                 // The readmitted node counts for the majority, so another node may fail.
                 int other = victim == 1 ? 2 : 1;
-                cluster.node(other).process().kill();
+                cluster.node(other).kill();
                 load.awaitProgress("with the readmitted node and one more", RECORDS_PER_STEP);
 
                 load.finish();

@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The operator's command only leaves a file. The test then restarts the node, and deletes the file. */
-@DisplayName("A cluster of processes with a writer")
+@DisplayName("A cluster with a writer")
 @Tag("scenarios")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class RollingRestartTest {
@@ -49,7 +49,7 @@ class RollingRestartTest {
 
     @BeforeAll
     static void start() {
-        cluster = LiveCluster.start(directory, 3);
+        cluster = LiveCluster.startInThisJvm(directory, 3, LiveCluster.SLOW_TICKS);
         client = cluster.connect();
     }
 
@@ -103,7 +103,7 @@ class RollingRestartTest {
     private static int restart(LiveCluster.Node node) throws IOException {
         awaitAnswer(ExitCode.OK, "node " + node.id() + " can stop", "node", "can-stop", "" + node.id());
         Files.delete(directory.resolve("asked-" + node.id()));
-        node.process().kill();
+        node.kill();
         node.start();
         return node.id();
     }
@@ -200,7 +200,7 @@ class RollingRestartTest {
                     .equals(client.admin().describeCluster().nodes().stream()
                             .map(node -> node.nodeId())
                             .toList()));
-            fourth.process().kill();
+            fourth.kill();
             load.awaitProgress("after the resize", 100);
             load.finish();
             load.verify(0);

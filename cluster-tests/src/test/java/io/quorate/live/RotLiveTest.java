@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Damages a byte in a file of a real process. */
-@DisplayName("A process whose disk has rotted")
+/** Damages a byte in a real file. */
+@DisplayName("A node whose disk has rotted")
 @Timeout(value = 180, unit = TimeUnit.SECONDS)
 @Tag("scenarios")
 class RotLiveTest {
@@ -40,15 +40,15 @@ class RotLiveTest {
     @Test
     @DisplayName("says so, is repaired from the others, and has every record again, byte for byte")
     void flippedByte() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3, SETTINGS);
+        try (LiveCluster cluster = LiveCluster.startInThisJvm(directory, 3, SETTINGS);
                 QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             PartitionInfo led = cluster.awaitLeader(client, "orders", 0, 1);
             long group = led.groupId();
-            try (NumberedLoad load = NumberedLoad.steady(client, "orders", 0)) {
+            try (NumberedLoad load = NumberedLoad.inSteps(client, "orders", 0)) {
                 load.awaitProgress("a few segments", RECORDS);
                 LiveCluster.Node victim = cluster.node(led.leaderId() % 3 + 1);
-                stop(victim);
+                victim.stop();
                 flipByte(segments(victim, group).get(0));
                 QuorateProcess.Outcome found = verify(cluster, victim);
                 assertTrue(found.exitCode() != 0 && found.output().contains("ROT:"), found.toString());
@@ -63,7 +63,7 @@ class RotLiveTest {
                 QuorateProcess.Outcome events = cluster.quorate("events", "--since", "10m");
                 assertTrue(events.output().contains("CORRUPT at position"), events.toString());
 
-                stop(victim);
+                victim.stop();
                 QuorateProcess.Outcome whole = verify(cluster, victim);
                 assertEquals(0, whole.exitCode(), whole.toString());
             }
@@ -72,11 +72,6 @@ class RotLiveTest {
 
     private static QuorateProcess.Outcome verify(LiveCluster cluster, LiveCluster.Node node) {
         return cluster.quorate("log", "verify", node.data().toString());
-    }
-
-    private static void stop(LiveCluster.Node node) {
-        node.process().terminate();
-        node.process().awaitExit(LiveCluster.FAILOVER_LIMIT);
     }
 
     private static List<Path> segments(LiveCluster.Node node, long group) throws IOException {

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** RF-24 and promise P2 with whole processes. */
-@DisplayName("A process that comes back after its peers have deleted the entries that it lacks")
+/** RF-24 and promise P2 with real sockets and files. */
+@DisplayName("A node that comes back after its peers have deleted the entries that it lacks")
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("scenarios")
 class SnapshotLiveTest {
@@ -36,15 +36,15 @@ class SnapshotLiveTest {
     @Test
     @DisplayName("catches up by a snapshot while others append, and leads and serves every record that is kept")
     void downThroughATrim() throws Exception {
-        try (LiveCluster cluster = LiveCluster.start(directory, 3, SMALL_SEGMENTS);
+        try (LiveCluster cluster = LiveCluster.startInThisJvm(directory, 3, SMALL_SEGMENTS);
                 QuorateClient client = cluster.connect()) {
             client.admin().createTopic("orders", 1, 3);
             PartitionInfo partition = cluster.awaitLeader(client, "orders", 0, 1);
             // This node is the preferred leader, so it leads again when it has caught up.
             LiveCluster.Node away = cluster.node(partition.replicas().get(0));
-            try (NumberedLoad load = NumberedLoad.steady(client, "orders", 0)) {
+            try (NumberedLoad load = NumberedLoad.inSteps(client, "orders", 0)) {
                 load.awaitProgress("before anything happens", RECORDS_PER_STEP);
-                away.process().kill();
+                away.kill();
                 load.awaitProgress("without it", 2 * RECORDS_PER_STEP);
                 long trimmed = load.acknowledged();
                 load.awaitProgress("that is kept", RECORDS_PER_STEP);

@@ -120,7 +120,7 @@ final class SurroundingsTrials {
 
     static String archiveComesLate(LoneNode node) throws IOException {
         Path archive = node.file("unmounted");
-        node.set("archive.url", archive).set("archive.interval_ms", 100).start().awaitReady();
+        node.set("archive.url", archive).set("archive.interval_ms", 100).startInThisJvm();
         String trouble = node.awaitAnswer("unmounted: ", "cluster", "status");
         Files.createDirectory(archive);
         node.awaitAnswer("(?s)^(?!.*unmounted: ).*healthy", "cluster", "status");
@@ -135,8 +135,7 @@ final class SurroundingsTrials {
                 .set("archive.credentials", "file")
                 .set("archive.credentials_file", keys)
                 .set("archive.interval_ms", 100)
-                .start()
-                .awaitReady();
+                .startInThisJvm();
         String withoutKeys = node.awaitAnswer("late-keys", "cluster", "status");
         Files.writeString(keys, "aws_access_key_id=a\naws_secret_access_key=b\n");
         return withoutKeys + node.awaitAnswer("Connection refused", "cluster", "status");
