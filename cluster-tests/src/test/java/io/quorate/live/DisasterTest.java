@@ -46,6 +46,9 @@ class DisasterTest {
     /** New orders get the offsets of lost ones, but not their numbers. So a reader that skips them is noticed. */
     private static final int FIRST_NEW_ORDER = 1_000_000;
 
+    /** At a higher rate, the transactions of the writer and of Streams keep cold nodes busy all the time. */
+    private static final int ORDERS_PER_SECOND = 4;
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
@@ -90,9 +93,10 @@ class DisasterTest {
         try (QuorateClient client = cluster.live().connect()) {
             Stream.of(Orders.LEDGER, INPUT, OUTPUT)
                     .forEach(topic -> client.admin().createTopic(topic, PARTITIONS, ArchivingCluster.NODES));
-            old = new Orders(cluster.live(), INPUT, 0);
-            try (old;
-                    Driver streams = Driver.inProcess(streamsCommand)) {
+            try (Driver streams = startStreams(client);
+                    Orders orders = new Orders(cluster.live(), INPUT, 0, ORDERS_PER_SECOND)) {
+                old = orders;
+                old.awaitCommits(1);
                 streams.await("Streams has counted", () -> read(client, OUTPUT).size() >= 10);
                 compactChangelog(client, streams);
                 billedByReceipt = old.billedAndCommitted();
@@ -110,8 +114,9 @@ class DisasterTest {
         }
         store.thaw();
 
-        cluster.archive("restore --yes");
-        cluster.live().nodes().forEach(LiveCluster.Node::start);
+        archive("restore --yes");
+        // Only the kill needed processes.
+        cluster.live().nodes().forEach(LiveCluster.Node::startInThisJvm);
 
         try (QuorateClient client = cluster.live().connect();
                 Driver streams = Driver.inProcess(streamsCommand)) {
@@ -125,7 +130,7 @@ class DisasterTest {
             assertEquals(Set.of(), without(old.committedBefore(receiptMillis), restored), "lost before the receipt");
             assertEquals(restored, numbers(client, INPUT), "the other half of each transaction");
 
-            Orders next = new Orders(cluster.live(), INPUT, FIRST_NEW_ORDER);
+            Orders next = new Orders(cluster.live(), INPUT, FIRST_NEW_ORDER, ORDERS_PER_SECOND);
             try (next) {
                 next.awaitCommits(8);
                 next.finish();
@@ -145,7 +150,25 @@ class DisasterTest {
                 "the cluster is healthy",
                 Await.HANG,
                 () -> cluster.live().quorate("cluster", "status").exitCode() == 0);
-        cluster.archive("verify");
+        archive("verify");
+    }
+
+    /** Orders that came while Streams starts would only take the processors from it. */
+    private Driver startStreams(QuorateClient client) throws IOException {
+        Driver streams = Driver.inProcess(streamsCommand);
+        try {
+            streams.await("Streams has made its changelog", () -> client.admin().describeTopic(CHANGELOG) != null);
+            return streams;
+        } catch (AssertionError failure) {
+            streams.close();
+            throw failure;
+        }
+    }
+
+    private void archive(String arguments) {
+        QuorateProcess.Outcome outcome = QuorateProcess.runInThisJvm(
+                directory, cluster.live().node(1).environment(), ("archive " + arguments).split(" "));
+        assertEquals(0, outcome.exitCode(), outcome::toString);
     }
 
     private static void compactChangelog(QuorateClient client, Driver streams) {

@@ -32,7 +32,11 @@ final class Orders implements AutoCloseable {
     private static final int PER_SECOND = 25;
     private static final int ATTACHMENT_BYTES = 16 << 10;
 
+    /** After a restore, the group's next member waits this long for the earlier one, which never leaves. */
+    private static final Duration SESSION = Duration.ofSeconds(15L * Await.PATIENCE);
+
     private final QuorateClient client;
+    private final int perSecond;
     private final ExecutorService threads = Executors.newFixedThreadPool(2);
     private final Future<?> writing;
     private final Future<?> billing;
@@ -45,6 +49,11 @@ final class Orders implements AutoCloseable {
     private volatile boolean isFinishing;
 
     Orders(LiveCluster cluster, String secondTopic, int firstNumber) {
+        this(cluster, secondTopic, firstNumber, PER_SECOND);
+    }
+
+    Orders(LiveCluster cluster, String secondTopic, int firstNumber, int perSecond) {
+        this.perSecond = perSecond;
         client = cluster.connect();
         writing = threads.submit(() -> write(secondTopic, firstNumber));
         billing = threads.submit(this::bill);
@@ -74,7 +83,7 @@ final class Orders implements AutoCloseable {
                             .send(LEDGER, order.withHeader("attachment", attachment))
                             .join();
                     // The pause is here, so that most moments find half of a transaction written.
-                    new Pace(PER_SECOND).await(1);
+                    new Pace(perSecond).await(1);
                     transaction.send(secondTopic, order).join();
                     if (aborts) {
                         throw new Withdrawn();
@@ -97,7 +106,7 @@ final class Orders implements AutoCloseable {
                 LEDGER,
                 ConsumerConfig.DEFAULT
                         .withStart(ReaderConfig.fromStart().position())
-                        .withSessionTimeout(Await.HANG)
+                        .withSessionTimeout(SESSION)
                         .withInstanceId("only"));
         while (!threads.isShutdown()) {
             List<Integer> orders = consumer.poll(Duration.ofMillis(200)).stream()
