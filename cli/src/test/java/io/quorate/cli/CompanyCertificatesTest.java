@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("scenarios")
+@Tag("sockets")
 @DisplayName("A node that serves clients with a company's PKCS#12 files")
 @Timeout(120)
 class CompanyCertificatesTest {

@@ -269,7 +269,6 @@ class GuardsTest {
 
     @Test
     @Order(Integer.MAX_VALUE) // It stops a node.
-    @Tag("scenarios")
     @DisplayName("says that a partition without a leader was not counted, asks, and still lets a script delete it")
     void silentPartition() {
         int holder = client.admin().createTopic("broken", 3, 1).partitions().stream()
