@@ -74,7 +74,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** Builds the tree of all verbs, runs one, and prints its error. */
 final class CommandTree {
     /** By name, in the order of the help. */
-    private static final Map<String, Function<CliContext, Object>> VERBS = verbs();
+    private static final Map<String, Function<CliContext, Verb>> VERBS = verbs();
 
     /** These tell of the other verbs, or prepare for them. */
     private static final Set<String> NEED_ALL = Set.of("completion", "training");
@@ -101,7 +101,9 @@ final class CommandTree {
 
     private static CommandLine build(CliContext context, List<String> arguments) {
         CommandLine root = new CommandLine(new QuorateCommand(context));
-        makers(arguments).forEach(maker -> root.addSubcommand(maker.apply(context)));
+        Collection<Function<CliContext, Verb>> makers = makers(arguments);
+        String subverb = makers.size() == 1 && arguments.size() > 1 ? arguments.get(1) : "";
+        makers.forEach(maker -> root.addSubcommand(withSubverbs(maker.apply(context), subverb)));
         root.registerConverter(Duration.class, new Durations());
         root.setCaseInsensitiveEnumValuesAllowed(true);
         root.setAbbreviatedOptionsAllowed(false);
@@ -116,49 +118,65 @@ final class CommandTree {
      * The factory of the requested verb, or of all verbs if they are needed. Reading the annotations of all verbs takes
      * longer than most commands run, and would delay the start of a node.
      */
-    private static Collection<Function<CliContext, Object>> makers(List<String> arguments) {
-        Function<CliContext, Object> wanted = arguments.isEmpty() ? null : VERBS.get(arguments.get(0));
+    private static Collection<Function<CliContext, Verb>> makers(List<String> arguments) {
+        Function<CliContext, Verb> wanted = arguments.isEmpty() ? null : VERBS.get(arguments.get(0));
         return wanted == null || NEED_ALL.contains(arguments.get(0)) ? VERBS.values() : List.of(wanted);
     }
 
-    private static Map<String, Function<CliContext, Object>> verbs() {
-        Map<String, Function<CliContext, Object>> verbs = new LinkedHashMap<>();
+    /** Adds only the subverb of this name, for the same reason. Any other word needs them all: for the help, an alias or a hint. */
+    private static CommandLine withSubverbs(Verb verb, String name) {
+        List<Verb> all = verb.subverbs();
+        List<Verb> named = all.stream()
+                .filter(below ->
+                        below.getClass().getAnnotation(Command.class).name().equals(name))
+                .toList();
+        CommandLine line = new CommandLine(verb);
+        (named.isEmpty() ? all : named).forEach(line::addSubcommand);
+        return line;
+    }
+
+    private static Map<String, Function<CliContext, Verb>> verbs() {
+        Map<String, Function<CliContext, Verb>> verbs = new LinkedHashMap<>();
         verbs.put("server", ServerVerb::new);
-        verbs.put("dev", DevVerb::create);
+        verbs.put("dev", DevVerb::new);
         verbs.put("append", AppendVerb::new);
         verbs.put("read", ReadVerb::new);
         verbs.put("tail", TailVerb::new);
         verbs.put("get", GetVerb::new);
-        verbs.put("bench", BenchVerb::create);
-        verbs.put("topic", TopicVerb::create);
-        verbs.put("group", GroupVerb::create);
-        verbs.put("queue", QueueVerb::create);
-        verbs.put("transaction", TransactionVerb::create);
-        verbs.put("dead-letters", DeadLettersVerb::create);
-        verbs.put("cluster", context -> ClusterVerb.create(context)
-                .addSubcommand(new ClusterInitVerb(context))
-                .addSubcommand(new ClusterSettingsVerb(context))
-                .addSubcommand(new ClusterRestartVerb(context))
-                .addSubcommand(new ClusterResizeVerb(context)));
-        verbs.put("node", NodeVerb::create);
+        verbs.put("bench", BenchVerb::new);
+        verbs.put("topic", TopicVerb::new);
+        verbs.put("group", GroupVerb::new);
+        verbs.put("queue", QueueVerb::new);
+        verbs.put("transaction", TransactionVerb::new);
+        verbs.put("dead-letters", DeadLettersVerb::new);
+        verbs.put(
+                "cluster",
+                context -> new ClusterVerb(
+                        context,
+                        List.of(
+                                new ClusterInitVerb(context),
+                                new ClusterSettingsVerb(context),
+                                new ClusterRestartVerb(context),
+                                new ClusterResizeVerb(context))));
+        verbs.put("node", NodeVerb::new);
         verbs.put("rebalance", RebalanceVerb::new);
-        verbs.put("cert", CertVerb::create);
-        verbs.put("security", SecurityVerb::create);
-        verbs.put("user", UserVerb::create);
-        verbs.put("token", TokenVerb::create);
-        verbs.put("issuer", IssuerVerb::create);
-        verbs.put("acl", AclVerb::create);
-        verbs.put("quota", QuotaVerb::create);
-        verbs.put("namespace", NamespaceVerb::create);
-        verbs.put("context", ContextVerb::create);
+        verbs.put("cert", CertVerb::new);
+        verbs.put("security", SecurityVerb::new);
+        verbs.put("user", UserVerb::new);
+        verbs.put("token", TokenVerb::new);
+        verbs.put("issuer", IssuerVerb::new);
+        verbs.put("acl", AclVerb::new);
+        verbs.put("quota", QuotaVerb::new);
+        verbs.put("namespace", NamespaceVerb::new);
+        verbs.put("context", ContextVerb::new);
         verbs.put("login", LoginVerb::new);
         verbs.put("logout", LogoutVerb::new);
-        verbs.put("log", LogVerb::create);
-        verbs.put("archive", ArchiveVerb::create);
-        verbs.put("recover", RecoverVerb::create);
+        verbs.put("log", LogVerb::new);
+        verbs.put("archive", ArchiveVerb::new);
+        verbs.put("recover", RecoverVerb::new);
         verbs.put("explain", ExplainVerb::new);
         verbs.put("events", EventsVerb::new);
-        verbs.put("support", SupportVerb::create);
+        verbs.put("support", SupportVerb::new);
         verbs.put("health", HealthVerb::new);
         verbs.put("version", VersionVerb::new);
         verbs.put("completion", CompletionVerb::new);

@@ -274,14 +274,20 @@ class CommandTreeTest {
     }
 
     @Test
-    @DisplayName("shows the same help for a verb alone, which is all that it builds then, as the whole tree has")
+    @DisplayName(
+            "shows the same help for a verb or subverb alone, which is all that it builds then, as the whole tree has")
     void eachVerbAlone() {
         CliContext context = new CliContext(Terminal.ofProcess(), Map.of(), directory);
-        CommandTree.build(context)
-                .getSubcommands()
-                .forEach((name, verb) -> assertEquals(
-                        verb.getUsageMessage(CommandLine.Help.Ansi.OFF).strip(),
-                        cli.run(name, "--help").out().strip(),
-                        name));
+        CommandTree.build(context).getSubcommands().forEach((name, verb) -> {
+            assertSameHelp(verb, name, "--help");
+            verb.getSubcommands().forEach((below, subverb) -> assertSameHelp(subverb, name, below, "--help"));
+        });
+    }
+
+    private void assertSameHelp(CommandLine inWholeTree, String... arguments) {
+        assertEquals(
+                inWholeTree.getUsageMessage(CommandLine.Help.Ansi.OFF).strip(),
+                cli.run(arguments).out().strip(),
+                String.join(" ", arguments));
     }
 }

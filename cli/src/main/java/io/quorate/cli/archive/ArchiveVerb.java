@@ -2,8 +2,9 @@
 package io.quorate.cli.archive;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -13,17 +14,17 @@ import picocli.CommandLine.Command;
         synopsisSubcommandLabel = "VERB")
 public final class ArchiveVerb extends VerbGroup {
 
-    private ArchiveVerb(CliContext context) {
+    public ArchiveVerb(CliContext context) {
         super(context, "quorate archive --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        CommandLine archive = new CommandLine(new ArchiveVerb(context));
-        archive.addSubcommand(new CheckVerb(context));
-        archive.addSubcommand(new ListVerb(context));
-        archive.addSubcommand(new VerifyVerb(context));
-        archive.addSubcommand(new RestoreVerb(context));
-        archive.addSubcommand(new RehearseVerb(context));
-        return archive;
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new CheckVerb(context),
+                new ListVerb(context),
+                new VerifyVerb(context),
+                new RestoreVerb(context),
+                new RehearseVerb(context));
     }
 }

@@ -2,6 +2,7 @@
 package io.quorate.cli.base;
 
 import io.quorate.cli.output.Terminal;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Option;
 
@@ -24,6 +25,11 @@ public abstract class Verb implements Callable<Integer> {
 
     protected Verb(CliContext context) {
         this.context = context;
+    }
+
+    /** The verbs below this one, in the order of the help. */
+    public List<Verb> subverbs() {
+        return List.of();
     }
 
     protected final Terminal terminal() {

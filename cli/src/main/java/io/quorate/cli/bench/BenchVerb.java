@@ -11,6 +11,7 @@ import io.quorate.cli.base.Durations;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.Progress;
 import io.quorate.cli.base.Sizes;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.data.PartitionOption;
 import io.quorate.cli.data.PartitionTarget;
 import io.quorate.cli.local.DevState;
@@ -41,7 +42,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -169,12 +169,13 @@ public final class BenchVerb extends ClientVerb {
     @Mixin
     private final TextOutput output = new TextOutput();
 
-    private BenchVerb(CliContext context) {
+    public BenchVerb(CliContext context) {
         super(context);
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new BenchVerb(context)).addSubcommand(new BenchDiskVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(new BenchDiskVerb(context));
     }
 
     @Override

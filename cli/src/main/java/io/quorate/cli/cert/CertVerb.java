@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -30,15 +29,13 @@ import picocli.CommandLine.Parameters;
         header = "Create a private authority, and certificates for nodes and users.",
         description = "It works on files, without a cluster. See docs/guides/security.md and docs/guides/tls.md.")
 public final class CertVerb extends Verb {
-    private CertVerb(CliContext context) {
+    public CertVerb(CliContext context) {
         super(context);
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new CertVerb(context))
-                .addSubcommand(new Init(context))
-                .addSubcommand(new Node(context))
-                .addSubcommand(new Client(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(new Init(context), new Node(context), new Client(context));
     }
 
     @Override

@@ -2,8 +2,10 @@
 package io.quorate.cli.cluster;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
-import picocli.CommandLine;
+import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -11,11 +13,17 @@ import picocli.CommandLine.Command;
         header = "Found a cluster, show its state, restart it or resize it.",
         synopsisSubcommandLabel = "VERB")
 public final class ClusterVerb extends VerbGroup {
-    private ClusterVerb(CliContext context) {
+    private final List<Verb> others;
+
+    /** @param others the subverbs from packages that this one must not use */
+    public ClusterVerb(CliContext context, List<Verb> others) {
         super(context, "quorate cluster status shows nodes, leaders and health");
+        this.others = others;
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new ClusterVerb(context)).addSubcommand(new StatusVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return Stream.concat(Stream.of(new StatusVerb(context)), others.stream())
+                .toList();
     }
 }

@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import picocli.CommandLine;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,16 +30,13 @@ import picocli.CommandLine.Parameters;
         description = "Contexts are in $QUORATE_CONTEXTS_FILE, else in ~/.config/quorate/contexts.json.",
         synopsisSubcommandLabel = "VERB")
 public final class ContextVerb extends VerbGroup {
-    private ContextVerb(CliContext context) {
+    public ContextVerb(CliContext context) {
         super(context, "quorate context --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new ContextVerb(context))
-                .addSubcommand(new AddVerb(context))
-                .addSubcommand(new UseVerb(context))
-                .addSubcommand(new ListVerb(context))
-                .addSubcommand(new RemoveVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(new AddVerb(context), new UseVerb(context), new ListVerb(context), new RemoveVerb(context));
     }
 
     private static void announceCurrent(CliContext context, String name) {

@@ -2,8 +2,9 @@
 package io.quorate.cli.deadletter;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -11,13 +12,12 @@ import picocli.CommandLine.Command;
         header = "Show the records that consumers and queues have given up, and send them back.",
         synopsisSubcommandLabel = "VERB")
 public final class DeadLettersVerb extends VerbGroup {
-    private DeadLettersVerb(CliContext context) {
+    public DeadLettersVerb(CliContext context) {
         super(context, "quorate dead-letters --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new DeadLettersVerb(context))
-                .addSubcommand(new DeadLettersListVerb(context))
-                .addSubcommand(new DeadLettersResendVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(new DeadLettersListVerb(context), new DeadLettersResendVerb(context));
     }
 }

@@ -3,7 +3,7 @@ package io.quorate.cli.dev;
 
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.Verb;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -19,21 +19,22 @@ public final class DevVerb extends Verb {
     @Mixin
     private final StartOptions options = new StartOptions();
 
-    private DevVerb(CliContext context) {
+    public DevVerb(CliContext context) {
         super(context);
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new DevVerb(context))
-                .addSubcommand(new StartVerb(context))
-                .addSubcommand(new DevStatusVerb(context))
-                .addSubcommand(new KillVerb(context))
-                .addSubcommand(new RestartVerb(context))
-                .addSubcommand(new PauseVerb(context))
-                .addSubcommand(new ResumeVerb(context))
-                .addSubcommand(new IsolateVerb(context))
-                .addSubcommand(new HealVerb(context))
-                .addSubcommand(new StopVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new StartVerb(context),
+                new DevStatusVerb(context),
+                new KillVerb(context),
+                new RestartVerb(context),
+                new PauseVerb(context),
+                new ResumeVerb(context),
+                new IsolateVerb(context),
+                new HealVerb(context),
+                new StopVerb(context));
     }
 
     @Override

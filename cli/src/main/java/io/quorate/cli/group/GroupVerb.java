@@ -2,22 +2,24 @@
 package io.quorate.cli.group;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(name = "group", header = "List, describe, reset and delete consumer groups.", synopsisSubcommandLabel = "VERB")
 public final class GroupVerb extends VerbGroup {
-    private GroupVerb(CliContext context) {
+    public GroupVerb(CliContext context) {
         super(context, "quorate group --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new GroupVerb(context))
-                .addSubcommand(new GroupListVerb(context))
-                .addSubcommand(new GroupDescribeVerb(context))
-                .addSubcommand(new GroupResetVerb(context))
-                .addSubcommand(new GroupDeleteOffsetsVerb(context))
-                .addSubcommand(new GroupDeleteVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new GroupListVerb(context),
+                new GroupDescribeVerb(context),
+                new GroupResetVerb(context),
+                new GroupDeleteOffsetsVerb(context),
+                new GroupDeleteVerb(context));
     }
 }

@@ -2,8 +2,9 @@
 package io.quorate.cli.log;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -11,15 +12,13 @@ import picocli.CommandLine.Command;
         header = "Examine the files of a stopped node, or settle its journal.",
         synopsisSubcommandLabel = "VERB")
 public final class LogVerb extends VerbGroup {
-    private LogVerb(CliContext context) {
+    public LogVerb(CliContext context) {
         super(context, "quorate log inspect DIR shows what a data directory holds");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new LogVerb(context))
-                .addSubcommand(new InspectVerb(context))
-                .addSubcommand(new VerifyVerb(context))
-                .addSubcommand(new DumpVerb(context))
-                .addSubcommand(new SettleVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new InspectVerb(context), new VerifyVerb(context), new DumpVerb(context), new SettleVerb(context));
     }
 }

@@ -2,8 +2,9 @@
 package io.quorate.cli.nodes;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -12,20 +13,21 @@ import picocli.CommandLine.Command;
         description = "A change continues after the verb has ended; quorate cluster status shows its progress.",
         synopsisSubcommandLabel = "VERB")
 public final class NodeVerb extends VerbGroup {
-    private NodeVerb(CliContext context) {
+    public NodeVerb(CliContext context) {
         super(context, "quorate node --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new NodeVerb(context))
-                .addSubcommand(new NodeListVerb(context))
-                .addSubcommand(new NodeAddVerb(context))
-                .addSubcommand(new NodeCanStopVerb(context))
-                .addSubcommand(new NodeDrainVerb(context))
-                .addSubcommand(new NodeUndrainVerb(context))
-                .addSubcommand(new NodeRemoveVerb(context))
-                .addSubcommand(new NodeReplaceVerb(context))
-                .addSubcommand(new NodeReadmitVerb(context))
-                .addSubcommand(new NodeAdoptVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new NodeListVerb(context),
+                new NodeAddVerb(context),
+                new NodeCanStopVerb(context),
+                new NodeDrainVerb(context),
+                new NodeUndrainVerb(context),
+                new NodeRemoveVerb(context),
+                new NodeReplaceVerb(context),
+                new NodeReadmitVerb(context),
+                new NodeAdoptVerb(context));
     }
 }

@@ -2,8 +2,9 @@
 package io.quorate.cli.recover;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -12,14 +13,12 @@ import picocli.CommandLine.Command;
         description = "Stop the survivors, inspect each, make one plan from all reports, and apply it to each.",
         synopsisSubcommandLabel = "VERB")
 public final class RecoverVerb extends VerbGroup {
-    private RecoverVerb(CliContext context) {
+    public RecoverVerb(CliContext context) {
         super(context, "begin with quorate recover inspect DIR on each stopped survivor");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new RecoverVerb(context))
-                .addSubcommand(new RecoverInspectVerb(context))
-                .addSubcommand(new RecoverPlanVerb(context))
-                .addSubcommand(new RecoverApplyVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(new RecoverInspectVerb(context), new RecoverPlanVerb(context), new RecoverApplyVerb(context));
     }
 }

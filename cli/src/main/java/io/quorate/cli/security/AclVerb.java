@@ -4,6 +4,7 @@ package io.quorate.cli.security;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
 import io.quorate.cli.output.Json;
 import io.quorate.client.security.Operation;
@@ -15,7 +16,6 @@ import io.quorate.client.security.SecurityAdmin.Mode;
 import io.quorate.client.security.SecurityAdmin.Verdict;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,16 +23,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "acl", header = "Grant, deny, list and check rights.", synopsisSubcommandLabel = "VERB")
 public final class AclVerb extends VerbGroup {
-    private AclVerb(CliContext context) {
+    public AclVerb(CliContext context) {
         super(context, "quorate acl --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new AclVerb(context))
-                .addSubcommand(new AddVerb(context))
-                .addSubcommand(new ListVerb(context))
-                .addSubcommand(new RemoveVerb(context))
-                .addSubcommand(new CheckVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(new AddVerb(context), new ListVerb(context), new RemoveVerb(context), new CheckVerb(context));
     }
 
     private static String count(int rules) {

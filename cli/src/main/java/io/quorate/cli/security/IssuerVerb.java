@@ -5,6 +5,7 @@ import com.google.common.base.CaseFormat;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
 import io.quorate.cli.cluster.SecurityWarnings;
 import io.quorate.cli.output.Json;
@@ -23,7 +24,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -34,17 +34,18 @@ import picocli.CommandLine.Parameters;
         synopsisSubcommandLabel = "VERB")
 public final class IssuerVerb extends VerbGroup {
 
-    private IssuerVerb(CliContext context) {
+    public IssuerVerb(CliContext context) {
         super(context, "quorate issuer --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new IssuerVerb(context))
-                .addSubcommand(new AddVerb(context))
-                .addSubcommand(new AlterVerb(context))
-                .addSubcommand(new DescribeVerb(context))
-                .addSubcommand(new ListVerb(context))
-                .addSubcommand(new RemoveVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new AddVerb(context),
+                new AlterVerb(context),
+                new DescribeVerb(context),
+                new ListVerb(context),
+                new RemoveVerb(context));
     }
 
     private static Map<String, Object> json(IssuerInfo issuer) {

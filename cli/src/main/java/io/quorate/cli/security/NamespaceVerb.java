@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.LongSizes;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
 import io.quorate.cli.output.Json;
 import io.quorate.client.QuorateClient;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -28,17 +28,18 @@ import picocli.CommandLine.Parameters;
         header = "Give teams a prefix of names, with limits, defaults and administrators.",
         synopsisSubcommandLabel = "VERB")
 public final class NamespaceVerb extends VerbGroup {
-    private NamespaceVerb(CliContext context) {
+    public NamespaceVerb(CliContext context) {
         super(context, "quorate namespace --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new NamespaceVerb(context))
-                .addSubcommand(new CreateVerb(context))
-                .addSubcommand(new AlterVerb(context))
-                .addSubcommand(new DescribeVerb(context))
-                .addSubcommand(new ListVerb(context))
-                .addSubcommand(new DeleteVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new CreateVerb(context),
+                new AlterVerb(context),
+                new DescribeVerb(context),
+                new ListVerb(context),
+                new DeleteVerb(context));
     }
 
     abstract static class RowVerb extends AdminVerb {

@@ -5,13 +5,13 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.LongSizes;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
 import io.quorate.client.security.Quota;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -21,14 +21,13 @@ import picocli.CommandLine.Parameters;
         header = "Limit the bytes, requests and connections of users.",
         synopsisSubcommandLabel = "VERB")
 public final class QuotaVerb extends VerbGroup {
-    private QuotaVerb(CliContext context) {
+    public QuotaVerb(CliContext context) {
         super(context, "quorate quota --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new QuotaVerb(context))
-                .addSubcommand(new SetVerb(context))
-                .addSubcommand(new ListVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(new SetVerb(context), new ListVerb(context));
     }
 
     @Command(

@@ -2,10 +2,11 @@
 package io.quorate.cli.security;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
 import io.quorate.cli.output.Json;
 import io.quorate.client.security.SecurityAdmin.Mode;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -13,16 +14,17 @@ import picocli.CommandLine.Command;
         header = "Show how the cluster is protected, and switch logins on or off.",
         synopsisSubcommandLabel = "VERB")
 public final class SecurityVerb extends VerbGroup {
-    private SecurityVerb(CliContext context) {
+    public SecurityVerb(CliContext context) {
         super(context, "quorate security --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new SecurityVerb(context))
-                .addSubcommand(new SecurityStatusVerb(context))
-                .addSubcommand(new EnableVerb(context))
-                .addSubcommand(new ObserveVerb(context))
-                .addSubcommand(new DisableVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new SecurityStatusVerb(context),
+                new EnableVerb(context),
+                new ObserveVerb(context),
+                new DisableVerb(context));
     }
 
     private static int switchTo(AdminVerb verb, Mode mode, String effect) {

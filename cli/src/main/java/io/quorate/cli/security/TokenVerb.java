@@ -3,6 +3,7 @@ package io.quorate.cli.security;
 
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
 import io.quorate.cli.output.Json;
 import io.quorate.client.security.NewToken;
@@ -12,23 +13,20 @@ import io.quorate.client.security.SecurityAdmin.TokenInfo;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(name = "token", header = "Create, check, list and revoke tokens.", synopsisSubcommandLabel = "VERB")
 public final class TokenVerb extends VerbGroup {
-    private TokenVerb(CliContext context) {
+    public TokenVerb(CliContext context) {
         super(context, "quorate token --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new TokenVerb(context))
-                .addSubcommand(new CreateVerb(context))
-                .addSubcommand(new TokenCheckVerb(context))
-                .addSubcommand(new ListVerb(context))
-                .addSubcommand(new RevokeVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new CreateVerb(context), new TokenCheckVerb(context), new ListVerb(context), new RevokeVerb(context));
     }
 
     @Command(

@@ -4,6 +4,7 @@ package io.quorate.cli.security;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Confirmation;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
 import io.quorate.cli.output.Json;
 import io.quorate.client.Credentials;
@@ -25,7 +26,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -33,18 +33,19 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "user", header = "Add, list, change and remove users.", synopsisSubcommandLabel = "VERB")
 public final class UserVerb extends VerbGroup {
-    private UserVerb(CliContext context) {
+    public UserVerb(CliContext context) {
         super(context, "quorate user --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new UserVerb(context))
-                .addSubcommand(new AddVerb(context))
-                .addSubcommand(new ListVerb(context))
-                .addSubcommand(new SetVerb(context))
-                .addSubcommand(new DisableVerb(context))
-                .addSubcommand(new EnableVerb(context))
-                .addSubcommand(new RemoveVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new AddVerb(context),
+                new ListVerb(context),
+                new SetVerb(context),
+                new DisableVerb(context),
+                new EnableVerb(context),
+                new RemoveVerb(context));
     }
 
     /** Returns 128 random bits, in characters that need no quotes anywhere. */

@@ -2,8 +2,9 @@
 package io.quorate.cli.topic;
 
 import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
-import picocli.CommandLine;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -11,20 +12,21 @@ import picocli.CommandLine.Command;
         header = "Create, list, describe, alter, move, delete and restore topics.",
         synopsisSubcommandLabel = "VERB")
 public final class TopicVerb extends VerbGroup {
-    private TopicVerb(CliContext context) {
+    public TopicVerb(CliContext context) {
         super(context, "quorate topic --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new TopicVerb(context))
-                .addSubcommand(new CreateVerb(context))
-                .addSubcommand(new ListVerb(context))
-                .addSubcommand(new DescribeVerb(context))
-                .addSubcommand(new AlterVerb(context))
-                .addSubcommand(new TrimVerb(context))
-                .addSubcommand(new MoveVerb(context))
-                .addSubcommand(new AcceptLossVerb(context))
-                .addSubcommand(new DeleteVerb(context))
-                .addSubcommand(new TopicRestoreVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(
+                new CreateVerb(context),
+                new ListVerb(context),
+                new DescribeVerb(context),
+                new AlterVerb(context),
+                new TrimVerb(context),
+                new MoveVerb(context),
+                new AcceptLossVerb(context),
+                new DeleteVerb(context),
+                new TopicRestoreVerb(context));
     }
 }

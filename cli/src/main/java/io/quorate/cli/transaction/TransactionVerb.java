@@ -6,6 +6,7 @@ import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.Confirmation;
 import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.Verb;
 import io.quorate.cli.base.VerbGroup;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TableOutput;
@@ -16,7 +17,6 @@ import io.quorate.client.transaction.TransactionInfo;
 import io.quorate.client.transaction.Transactions;
 import io.quorate.node.transactions.status.TransactionDiagnosis;
 import java.util.List;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -24,15 +24,13 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "transaction", header = "List, describe and abort transactions.", synopsisSubcommandLabel = "VERB")
 public final class TransactionVerb extends VerbGroup {
-    private TransactionVerb(CliContext context) {
+    public TransactionVerb(CliContext context) {
         super(context, "quorate transaction --help lists them");
     }
 
-    public static CommandLine create(CliContext context) {
-        return new CommandLine(new TransactionVerb(context))
-                .addSubcommand(new ListVerb(context))
-                .addSubcommand(new DescribeVerb(context))
-                .addSubcommand(new AbortVerb(context));
+    @Override
+    public List<Verb> subverbs() {
+        return List.of(new ListVerb(context), new DescribeVerb(context), new AbortVerb(context));
     }
 
     @Command(
