@@ -250,10 +250,13 @@ final class ServerCluster implements AutoCloseable {
                 .build();
     }
 
+    /** Also forgets the servers. A static field may keep this object, and each server has 16 MiB or more outside the heap. */
     @Override
     public void close() {
         channels.values().forEach(ManagedChannel::shutdownNow);
         servers.values().forEach(server -> server.stop(Duration.ZERO));
+        channels.clear();
+        servers.clear();
     }
 
     public ServerOptions options(int node, TlsConfig tls) {

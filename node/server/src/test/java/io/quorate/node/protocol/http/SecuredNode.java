@@ -47,9 +47,11 @@ final class SecuredNode implements AutoCloseable {
     static final String PASSWORD = "only for this test";
 
     final CertificateAuthority ca = CertificateAuthority.create("secure");
-    final QuorateServer server;
     final Visitor admin;
     final Path caFile;
+
+    /** Null after the close. A static field may keep this object, and a server has 16 MiB or more outside the heap. */
+    QuorateServer server;
 
     /** @param more further settings, as key=value */
     SecuredNode(Path directory, String tlsMode, String... more) throws Exception {
@@ -211,5 +213,6 @@ final class SecuredNode implements AutoCloseable {
     @Override
     public void close() {
         server.stop(Duration.ZERO);
+        server = null;
     }
 }
