@@ -11,6 +11,8 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.reflection.v1.ServiceResponse;
@@ -18,6 +20,7 @@ import io.quorate.node.testing.Await;
 import io.quorate.v1.IssuerServiceGrpc;
 import io.quorate.v1.SecurityServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;
+import io.quorate.v1.WhoAmIRequest;
 import io.quorate.wire.oidc.RefusedTokens;
 import io.quorate.wire.tls.CertificateAuthority;
 import java.nio.file.Files;
@@ -215,6 +218,21 @@ final class AccessMatrix {
         return tests.stream();
     }
 
+    /** A handshake fails before the node reads a request, so a few requests stand for all. The second needs no login. */
+    Stream<DynamicTest> ofHandshakes() {
+        List<Request> requests = List.of(
+                caller -> caller.send(SecurityServiceGrpc.getWhoAmIMethod(), WhoAmIRequest.getDefaultInstance()),
+                caller -> caller.send(HealthGrpc.getCheckMethod(), HealthCheckRequest.getDefaultInstance()),
+                caller -> caller.fetch("GET", "/v1/whoami", ""),
+                caller -> caller.fetch("POST", "/v1/users", "{}"));
+        return withoutHandshake.entrySet().stream()
+                .map(caller -> DynamicTest.dynamicTest(
+                        caller.getKey(),
+                        () -> Assertions.assertAll(requests.stream()
+                                .map(request -> expect(
+                                        caller.getKey(), request, caller.getValue(), Guest.NO_CONNECTION::equals)))));
+    }
+
     private static Request overHttp(String method, String template, Row row) {
         JsonObject fields = JsonParser.parseString(row.sample()).getAsJsonObject();
         String path = Pattern.compile("\\{(\\w+)}")
@@ -265,8 +283,6 @@ final class AccessMatrix {
         // One login serves all methods, so the rows take turns with these tokens.
         Map.Entry<String, String> token = refusedTokens.get(rows.indexOf(row) % refusedTokens.size());
         checks.add(expect(token.getKey(), request, cluster.stranger.withToken(token.getValue()), forStrangers::equals));
-        withoutHandshake.forEach(
-                (kind, caller) -> checks.add(expect(kind, request, caller, Guest.NO_CONNECTION::equals)));
         for (String right : row.rights()) {
             String kind = "all but " + right;
             Guest lacking = users.computeIfAbsent(kind, absent -> cluster.userWithout("u" + users.size(), right));

@@ -75,6 +75,12 @@ class AccessMatrixTest {
         return matrix.ofRoutes();
     }
 
+    @TestFactory
+    @DisplayName("gives no connection, in gRPC and HTTP, to a caller with:")
+    Stream<DynamicTest> handshakes() {
+        return matrix.ofHandshakes();
+    }
+
     @Test
     @DisplayName("names no hidden topic or group in any answer")
     void hidesNames() {
