@@ -61,6 +61,7 @@ final class Commands {
         return verbsWith.get(option).stream()
                         .map(Commands::sectionOf)
                         .distinct()
+                        .limit(SECTIONS_OF_COMMON_OPTION)
                         .count()
                 >= SECTIONS_OF_COMMON_OPTION;
     }
