@@ -117,6 +117,11 @@ final class RevocableDisk implements Disk {
     }
 
     @Override
+    public boolean lacksInodes(Path directory) {
+        return disk.lacksInodes(directory);
+    }
+
+    @Override
     public AutoCloseable lock(Path path) throws IOException {
         AutoCloseable lock = remember(checked(disk).lock(path));
         return () -> forget(lock).close();
