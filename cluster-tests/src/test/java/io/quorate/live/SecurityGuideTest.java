@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.manual.CodeBlock;
+import io.quorate.manual.ReadersCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,8 +38,8 @@ class SecurityGuideTest {
     private static final Pattern ADDRESS = Pattern.compile("log-(\\d)\\.example:7([45])00");
     /** The script's arguments are the directory and the command that stands for {@code quorate}. */
     private static final String PRELUDE = """
-            cd "$0"; launcher=("$@")
-            quorate() { "${launcher[@]}" "$@"; }
+            cd "$0"; launcher=$1
+            quorate() { "$launcher" "$@"; }
             sudo() { if [ "$1" = -u ]; then shift 2; fi; "$@"; }
             systemctl() { :; }
             """;
@@ -50,8 +52,16 @@ class SecurityGuideTest {
     @TempDir
     Path directory;
 
+    private ReadersCommand command;
+
+    @BeforeEach
+    void installCommand() throws IOException {
+        command = new ReadersCommand(directory);
+    }
+
     @AfterEach
     void stop() {
+        command.close();
         nodes.values().forEach(QuorateProcess::kill);
     }
 
@@ -105,7 +115,11 @@ class SecurityGuideTest {
     private void start(int node) {
         Path log = machine(node).resolve("log");
         // A busy machine must not cause an election, which would fail a command of the guide.
-        Map<String, String> settings = Map.of("QUORATE_RAFT_TICK_MS", Integer.toString(50 * Await.PATIENCE));
+        Map<String, String> settings = Map.of(
+                "QUORATE_RAFT_TICK_MS",
+                Integer.toString(100 * Await.PATIENCE),
+                "QUORATE_RAFT_ELECTION_TIMEOUT_TICKS",
+                "20");
         nodes.put(
                 node,
                 QuorateProcess.start(
@@ -180,9 +194,11 @@ class SecurityGuideTest {
                 List.of("bash", "-euo", "pipefail", "-c", PRELUDE + here(commands), directory.toString()),
                 directory,
                 Map.of(
+                        "JAVA_HOME",
+                        System.getProperty("java.home"),
                         "QUORATE_CONTEXTS_FILE",
                         directory.resolve("contexts.json").toString()),
                 Duration.ofMinutes(3),
-                QuorateProcess.usualLauncher().toArray(String[]::new));
+                command.script().toString());
     }
 }

@@ -4,7 +4,6 @@ package io.quorate.manual;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.live.ShippedLauncher;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -38,20 +37,21 @@ final class GuideCluster implements AutoCloseable {
     private static final long STOP_SECONDS = 30;
 
     private final Path directory;
+    private final ReadersCommand command;
     private final Process dev;
     private final Map<String, String> ports = new TreeMap<>();
 
     GuideCluster(Path directory, int nodes, String options) throws IOException {
         this.directory = directory;
-        Files.createDirectories(directory.resolve("bin"));
-        Path launcher = ShippedLauncher.in(directory);
-        Files.createSymbolicLink(directory.resolve("bin/quorate"), launcher);
+        command = new ReadersCommand(directory);
+        addCheaply("java", "-XX:+UseSerialGC -XX:TieredStopAtLevel=1");
+        addCheaply("javac", "-J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1");
         Files.createSymbolicLink(
-                Files.createDirectories(directory.resolve("cli/target")).resolve("quorate"),
-                launcher.getParent().getParent());
+                Files.createDirectories(directory.resolve("cli/target")).resolve("quorate"), command.home());
         Files.copy(Pages.ROOT.resolve("README.md"), directory.resolve("README.md"));
         dev = builder("bin/quorate dev " + options + " --nodes " + nodes
-                        + " --port 0 --jvm=-XX:TieredStopAtLevel=1 --set raft.election_timeout_ticks=10"
+                        + " --port 0 --jvm=" + ReadersCommand.CHEAP_JVM.replace(" ", " --jvm=")
+                        + " --set raft.election_timeout_ticks=10"
                         + " --set raft.quiesce_after_ticks=10 --set raft.tick_ms=" + PATIENCE * TICK_MILLIS)
                 .start();
         awaitReady();
@@ -62,6 +62,13 @@ final class GuideCluster implements AutoCloseable {
                 ports.put(":" + (USUAL_PORTS.get(port.group(1)) + node - 1), ":" + port.group(2));
             }
         }
+    }
+
+    /** Puts a tool of the JDK on the shell's path, with options that save processor time. */
+    private void addCheaply(String tool, String options) throws IOException {
+        Path program = Path.of(System.getProperty("java.home"), "bin", tool);
+        ReadersCommand.writeScript(
+                directory.resolve("bin").resolve(tool), "#!/bin/sh\nexec '" + program + "' " + options + " \"$@\"\n");
     }
 
     /** Leaves the stream open. The cluster's later output fits into the pipe. */
@@ -108,6 +115,11 @@ final class GuideCluster implements AutoCloseable {
         return said;
     }
 
+    /** As {@link #run}, but the shipped launcher starts each command. */
+    String runWithLauncher(String block) throws IOException, InterruptedException {
+        return run("export " + ReadersCommand.OWN_JVMS + "=true\n" + block);
+    }
+
     private ProcessBuilder builder(String commands) {
         ProcessBuilder builder = new ProcessBuilder("bash", "-euo", "pipefail", "-c", commands)
                 .directory(directory.toFile())
@@ -139,5 +151,6 @@ final class GuideCluster implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         all.forEach(ProcessHandle::destroyForcibly);
+        command.close();
     }
 }

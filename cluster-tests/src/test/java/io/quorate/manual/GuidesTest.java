@@ -32,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs the code blocks of all pages for users on one cluster. A block that cannot run here has {@code <!-- not run: the reason
  * -->} in the line above it. {@code -Dguides.pages=REGEX} chooses pages by their file names.
+ *
+ * <p>The shipped launcher starts all commands of the README and the tutorial. {@link ReadersCommand} starts the others.
  */
 @Tag("guides")
 @DisplayName("The guides")
@@ -88,7 +90,7 @@ class GuidesTest {
             }
         }
 
-        String output = cluster.run(session.toString());
+        String output = cluster.runWithLauncher(session.toString());
 
         // The tutorial's own commands compare the orders. That proves something only if orders followed the kill.
         assertTrue(
@@ -141,7 +143,8 @@ class GuidesTest {
             } else if (isCommands(block)) {
                 tests.add(DynamicTest.dynamicTest(place, () -> {
                     awaitLeadersBefore(block);
-                    check(block, cluster.run(block.text()));
+                    String text = block.text();
+                    check(block, page.equals(README) ? cluster.runWithLauncher(text) : cluster.run(text));
                 }));
             }
         }
@@ -160,7 +163,7 @@ class GuidesTest {
             // A partition's row has its name, its leader, its generation and its replicas.
             cluster.run("""
                     until quorate cluster status >status.txt &&
-                      awk -F'\\t' '$1 ~ /\\/[0-9]+$/ && $2 != $4 + 0 { exit 1 }' status.txt; do :; done
+                      awk -F'\\t' '$1 ~ /\\/[0-9]+$/ && $2 != $4 + 0 { exit 1 }' status.txt; do sleep 0.5; done
                     """);
         }
     }
