@@ -48,7 +48,9 @@ public enum ReleasedBuild {
     public List<String> launcher() {
         return List.of(
                 "env",
-                "QUORATE_JAVA_OPTS=-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0",
+                "QUORATE_JAVA_OPTS=-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
+                        + " -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500"
+                        + " -XX:Tier3CompileThreshold=10000 -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
                 directory().resolve("bin").resolve("quorate").toString());
     }
 

@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.zip.Deflater;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.DisplayName;
@@ -83,6 +84,7 @@ class ReleasedLibrariesTest {
         ByteArrayOutputStream jar = new ByteArrayOutputStream();
         try (ZipOutputStream packed = new ZipOutputStream(jar);
                 Stream<Path> found = Files.walk(root)) {
+            packed.setLevel(Deflater.NO_COMPRESSION);
             for (Path file : found.filter(Files::isRegularFile).toList()) {
                 String name = root.relativize(file).toString();
                 if (files.test(name) && GENERATED.stream().noneMatch(name::startsWith)) {

@@ -5,7 +5,6 @@ import io.quorate.ReleasedBuild;
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.QuorateClient;
 import java.nio.file.Path;
-import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,7 +24,8 @@ class MixedFailoverLiveTest {
     @Test
     @DisplayName("replaces a frozen or killed leader of either version, and keeps all it has acknowledged")
     void failsOver(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws InterruptedException {
-        try (LiveCluster started = LiveCluster.start(directory, 3, Map.of(), ReleasedBuild.THIRD.launcher());
+        try (LiveCluster started =
+                        LiveCluster.start(directory, 3, LiveCluster.SLOW_TICKS, ReleasedBuild.THIRD.launcher());
                 QuorateClient connected = started.connect()) {
             cluster = started;
             client = connected;

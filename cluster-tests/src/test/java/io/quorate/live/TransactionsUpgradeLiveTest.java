@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -40,12 +39,15 @@ class TransactionsUpgradeLiveTest {
     private static final String FEATURE = "transaction.version";
     private static final String TOPIC = "orders";
 
+    private final UpgradedNodes upgraded = new UpgradedNodes();
+
     @Test
     @DisplayName(
             "refuses transactions with the reason, serves them after the last node, and shows a released reader no hole")
     void transactions(@TempDir Path directory) {
         List<String> released = ReleasedBuild.THIRD.launcher();
-        try (LiveCluster cluster = LiveCluster.start(directory, 3, Map.of(), released);
+        try (LiveCluster cluster = LiveCluster.start(directory, 3, LiveCluster.SLOW_TICKS, released);
+                upgraded;
                 QuorateClient quorate = cluster.connect()) {
             quorate.admin().createTopic(TOPIC, 1, 3);
             assertRefused(quorate);
@@ -82,8 +84,10 @@ class TransactionsUpgradeLiveTest {
             Await.until("node 1 has coordinators", Await.HANG, () -> hasCoordinators(quorate, cluster.node(1)));
 
             // The released command reads with the released Java client, which a hole would stop.
-            assertEquals("own 1\nown aborted\nKafka's 1\nKafka's aborted\n", read(cluster, released));
-            assertEquals("own 1\nKafka's 1\n", read(cluster, QuorateProcess.usualLauncher()));
+            assertEquals(
+                    "own 1\nown aborted\nKafka's 1\nKafka's aborted\n",
+                    outputOf(cluster.quorate(released, "read", TOPIC, "--timeout", "60s")));
+            assertEquals("own 1\nKafka's 1\n", outputOf(cluster.quorate("read", TOPIC, "--timeout", "60s")));
         }
     }
 
@@ -123,20 +127,16 @@ class TransactionsUpgradeLiveTest {
         }
     }
 
-    private static String read(LiveCluster cluster, List<String> launcher) {
-        QuorateProcess.Outcome read = cluster.quorate(launcher, "read", TOPIC, "--timeout", "60s");
+    private static String outputOf(QuorateProcess.Outcome read) {
         assertEquals(0, read.exitCode(), read::toString);
         return read.output();
     }
 
     /** Returns the address of the node's new Kafka port. */
-    private static String upgrade(LiveCluster.Node node) {
+    private String upgrade(LiveCluster.Node node) {
         String address = "127.0.0.1:" + LiveCluster.freePorts(1).get(0);
-        node.process().terminate();
-        assertEquals(0, node.process().awaitExit(Await.HANG), node.log());
-        node.start(Stream.concat(
-                        Stream.of("env", "QUORATE_KAFKA_LISTEN=" + address), QuorateProcess.usualLauncher().stream())
-                .toList());
+        upgraded.stop(node);
+        upgraded.start(node, "kafka.listen=" + address);
         return address;
     }
 

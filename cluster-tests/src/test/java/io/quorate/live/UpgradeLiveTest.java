@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs nodes and clients of each release together with those of this build, each from its own jars. */
+/** Runs nodes and clients of each release together with those of this build. A release runs from its own jars. */
 @DisplayName("A cluster of an earlier release")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("releases")
@@ -85,6 +85,8 @@ class UpgradeLiveTest {
 
     private final List<String> latest = QuorateProcess.usualLauncher();
 
+    private final UpgradedNodes upgraded = new UpgradedNodes();
+
     private List<String> released;
     private LiveCluster cluster;
     private QuorateClient client;
@@ -114,8 +116,8 @@ class UpgradeLiveTest {
                 defaults.deliveryTimeout());
         try (Producer producer = client.producer(topic, config)) {
             for (int number = 0; number < RECORDS; number++) {
-                producer.send(LogRecord.of(
-                        String.format("%s/%d: %020d", topic, partition, number).getBytes(StandardCharsets.UTF_8)));
+                String value = topic + "/" + partition + ": " + number + " of the records";
+                producer.send(LogRecord.of(value.getBytes(StandardCharsets.UTF_8)));
             }
             producer.flush();
         }
@@ -187,10 +189,13 @@ class UpgradeLiveTest {
     }
 
     private void restart(LiveCluster.Node node, List<String> with, NumberedLoad load) {
-        node.process().terminate();
-        assertEquals(0, node.process().awaitExit(Duration.ofSeconds(30)), node.log());
+        upgraded.stop(node);
         long acknowledged = client.admin().tail("orders", 0).highWatermark();
-        node.start(with);
+        if (with.equals(latest)) {
+            upgraded.start(node);
+        } else {
+            node.start(with);
+        }
         Await.until(
                 "node " + node.id() + " has caught up",
                 LiveCluster.START_LIMIT,
@@ -245,6 +250,7 @@ class UpgradeLiveTest {
         boolean hasGroupsAndUsers = release.knows(Feature.SECURITY);
         boolean hasArchive = release.knows(Feature.ARCHIVE);
         try (LiveCluster started = LiveCluster.start(directory, 3, settingsOf(release), released);
+                upgraded;
                 QuorateClient connected = started.connect()) {
             cluster = started;
             client = connected;
@@ -269,7 +275,7 @@ class UpgradeLiveTest {
             if (hasArchive) {
                 restoreFork(); // Now, while only the release has written to the archive.
             }
-            cluster.nodes().forEach(node -> node.start(latest));
+            cluster.nodes().forEach(upgraded::start);
             awaitLatestLevel(LiveCluster.START_LIMIT);
 
             assertEquals(before, contents());
@@ -277,7 +283,7 @@ class UpgradeLiveTest {
             if (hasArchive) {
                 levelThree().assertIsWhole();
                 levelThree().awaitArchived(); // The release's archive goes on growing.
-                cluster.nodes().forEach(node -> node.process().kill());
+                upgraded.stopAll();
                 assertForkHas(before, groupsAndUsers);
             }
         } catch (AssertionError | QuorateException failure) {
@@ -403,6 +409,7 @@ class UpgradeLiveTest {
         boolean isFirst = release == ReleasedBuild.FIRST;
         boolean levelRises = release.featureLevel() < Feature.HIGHEST_LEVEL;
         try (LiveCluster started = LiveCluster.start(directory, 3, settings(), released);
+                upgraded;
                 QuorateClient connected = started.connect()) {
             cluster = started;
             client = connected;
@@ -451,8 +458,7 @@ class UpgradeLiveTest {
                 return; // The release is not too old for this cluster.
             }
             LiveCluster.Node third = cluster.node(3);
-            third.process().terminate();
-            third.process().awaitExit(Duration.ofSeconds(30));
+            upgraded.stop(third);
             if (isFirst) {
                 findBothVersions(third, versions);
                 refusesTheJournalUntilItIsSettled(third);
@@ -549,7 +555,7 @@ class UpgradeLiveTest {
                         "node " + node.id() + " runs an older release than the cluster needs"));
 
         node.process().kill();
-        node.start(latest);
+        upgraded.start(node);
 
         Await.slowly(
                 "it is a member again", LiveCluster.START_LIMIT, () -> status().contains("\"health\":\"healthy\""));
