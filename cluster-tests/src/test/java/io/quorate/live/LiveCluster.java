@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.live;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
@@ -171,8 +174,14 @@ public final class LiveCluster implements AutoCloseable {
         }
 
         void startInThisJvm() {
+            startInThisJvm(Map.of());
+        }
+
+        void startInThisJvm(Map<String, String> moreVariables) {
+            Map<String, String> environment = environment();
+            environment.putAll(moreVariables);
             process = null;
-            inThisJvm = new NodeInThisJvm(environment(), log);
+            inThisJvm = new NodeInThisJvm(environment, log);
         }
 
         /** Starts the node on the same data with another launcher, for example that of another release. */
@@ -194,12 +203,13 @@ public final class LiveCluster implements AutoCloseable {
             }
         }
 
-        /** Asks the node to end, and waits for that. */
+        /** Asks the node to end, and waits until it has ended without a failure. */
         void stop() {
             if (process != null) {
                 process.terminate();
-                process.awaitExit(Await.HANG);
+                assertEquals(0, process.awaitExit(Await.HANG), this::log);
             } else {
+                assertTrue(inThisJvm.isAlive(), this::log);
                 inThisJvm.stop();
             }
         }

@@ -18,6 +18,7 @@ import io.quorate.node.transactions.api.TransactionApi;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Map;
 import java.util.concurrent.CancellationException;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -39,15 +40,12 @@ class TransactionsUpgradeLiveTest {
     private static final String FEATURE = "transaction.version";
     private static final String TOPIC = "orders";
 
-    private final UpgradedNodes upgraded = new UpgradedNodes();
-
     @Test
     @DisplayName(
             "refuses transactions with the reason, serves them after the last node, and shows a released reader no hole")
     void transactions(@TempDir Path directory) {
         List<String> released = ReleasedBuild.THIRD.launcher();
         try (LiveCluster cluster = LiveCluster.start(directory, 3, LiveCluster.SLOW_TICKS, released);
-                upgraded;
                 QuorateClient quorate = cluster.connect()) {
             quorate.admin().createTopic(TOPIC, 1, 3);
             assertRefused(quorate);
@@ -133,10 +131,10 @@ class TransactionsUpgradeLiveTest {
     }
 
     /** Returns the address of the node's new Kafka port. */
-    private String upgrade(LiveCluster.Node node) {
+    private static String upgrade(LiveCluster.Node node) {
         String address = "127.0.0.1:" + LiveCluster.freePorts(1).get(0);
-        upgraded.stop(node);
-        upgraded.start(node, "kafka.listen=" + address);
+        node.stop();
+        node.startInThisJvm(Map.of("QUORATE_KAFKA_LISTEN", address));
         return address;
     }
 

@@ -85,8 +85,6 @@ class UpgradeLiveTest {
 
     private final List<String> latest = QuorateProcess.usualLauncher();
 
-    private final UpgradedNodes upgraded = new UpgradedNodes();
-
     private List<String> released;
     private LiveCluster cluster;
     private QuorateClient client;
@@ -189,10 +187,10 @@ class UpgradeLiveTest {
     }
 
     private void restart(LiveCluster.Node node, List<String> with, NumberedLoad load) {
-        upgraded.stop(node);
+        node.stop();
         long acknowledged = client.admin().tail("orders", 0).highWatermark();
         if (with.equals(latest)) {
-            upgraded.start(node);
+            node.startInThisJvm();
         } else {
             node.start(with);
         }
@@ -250,7 +248,6 @@ class UpgradeLiveTest {
         boolean hasGroupsAndUsers = release.knows(Feature.SECURITY);
         boolean hasArchive = release.knows(Feature.ARCHIVE);
         try (LiveCluster started = LiveCluster.start(directory, 3, settingsOf(release), released);
-                upgraded;
                 QuorateClient connected = started.connect()) {
             cluster = started;
             client = connected;
@@ -275,7 +272,7 @@ class UpgradeLiveTest {
             if (hasArchive) {
                 restoreFork(); // Now, while only the release has written to the archive.
             }
-            cluster.nodes().forEach(upgraded::start);
+            cluster.nodes().forEach(LiveCluster.Node::startInThisJvm);
             awaitLatestLevel(LiveCluster.START_LIMIT);
 
             assertEquals(before, contents());
@@ -283,7 +280,7 @@ class UpgradeLiveTest {
             if (hasArchive) {
                 levelThree().assertIsWhole();
                 levelThree().awaitArchived(); // The release's archive goes on growing.
-                upgraded.stopAll();
+                cluster.nodes().forEach(LiveCluster.Node::kill);
                 assertForkHas(before, groupsAndUsers);
             }
         } catch (AssertionError | QuorateException failure) {
@@ -409,7 +406,6 @@ class UpgradeLiveTest {
         boolean isFirst = release == ReleasedBuild.FIRST;
         boolean levelRises = release.featureLevel() < Feature.HIGHEST_LEVEL;
         try (LiveCluster started = LiveCluster.start(directory, 3, settings(), released);
-                upgraded;
                 QuorateClient connected = started.connect()) {
             cluster = started;
             client = connected;
@@ -458,7 +454,7 @@ class UpgradeLiveTest {
                 return; // The release is not too old for this cluster.
             }
             LiveCluster.Node third = cluster.node(3);
-            upgraded.stop(third);
+            third.stop();
             if (isFirst) {
                 findBothVersions(third, versions);
                 refusesTheJournalUntilItIsSettled(third);
@@ -555,7 +551,7 @@ class UpgradeLiveTest {
                         "node " + node.id() + " runs an older release than the cluster needs"));
 
         node.process().kill();
-        upgraded.start(node);
+        node.startInThisJvm();
 
         Await.slowly(
                 "it is a member again", LiveCluster.START_LIMIT, () -> status().contains("\"health\":\"healthy\""));
