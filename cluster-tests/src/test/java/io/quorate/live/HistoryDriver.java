@@ -5,15 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -32,14 +34,22 @@ import org.apache.kafka.common.serialization.StringSerializer;
  *   <li>{@code read} follows the topic from its start, and prints the value of each committed record.
  * </ul>
  */
-public final class HistoryDriver {
-    private final BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+public final class HistoryDriver implements Callable<Void> {
+    private final String verb;
+    private final BufferedReader in;
+    private final PrintStream out;
     private final Map<String, String> options;
     private final Properties config = new Properties();
     private KafkaProducer<String, String> producer;
 
-    private HistoryDriver(Map<String, String> options) {
-        this.options = options;
+    public HistoryDriver(List<String> arguments, InputStream in, PrintStream out) {
+        this.verb = arguments.get(0);
+        this.in = new BufferedReader(new InputStreamReader(in, UTF_8));
+        this.out = out;
+        this.options = arguments.stream()
+                .skip(1)
+                .map(argument -> argument.split("=", 2))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
         config.put("bootstrap.servers", options.get("bootstrap"));
         config.put("client.id", options.get("name"));
         config.put("request.timeout.ms", options.get("timeout"));
@@ -48,15 +58,24 @@ public final class HistoryDriver {
         config.put("retry.backoff.max.ms", "200");
     }
 
-    public static void main(String[] arguments) throws IOException {
-        HistoryDriver driver = new HistoryDriver(Stream.of(arguments)
-                .skip(1)
-                .map(argument -> argument.split("=", 2))
-                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1])));
-        if (arguments[0].equals("write")) {
-            driver.write();
-        } else {
-            driver.read();
+    @Override
+    public Void call() throws IOException {
+        try {
+            if (verb.equals("write")) {
+                write();
+            } else {
+                read();
+            }
+        } finally {
+            dropProducer();
+        }
+        return null;
+    }
+
+    /** Closes the producer's connections as a kill would: it sends nothing more, not even an abort. */
+    private void dropProducer() {
+        if (producer != null) {
+            producer.close(Duration.ZERO);
         }
     }
 
@@ -66,20 +85,18 @@ public final class HistoryDriver {
         config.put("max.block.ms", "40000");
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             try {
-                call(List.of(line.split(" ")));
-                System.out.println("done");
+                execute(List.of(line.split(" ")));
+                out.println("done");
             } catch (KafkaException | IllegalStateException failure) {
-                System.out.println((failure + ", caused by " + failure.getCause()).replace('\n', ' '));
+                out.println((failure + ", caused by " + failure.getCause()).replace('\n', ' '));
             }
         }
     }
 
-    private void call(List<String> words) {
+    private void execute(List<String> words) {
         switch (words.get(0)) {
             case "init" -> {
-                if (producer != null) {
-                    producer.close(Duration.ZERO);
-                }
+                dropProducer();
                 producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
                 producer.initTransactions();
             }
@@ -111,7 +128,7 @@ public final class HistoryDriver {
                     .toList());
             consumer.seekToBeginning(consumer.assignment());
             while (!ended.isDone()) {
-                consumer.poll(Duration.ofMillis(100)).forEach(record -> System.out.println(record.value()));
+                consumer.poll(Duration.ofMillis(100)).forEach(record -> out.println(record.value()));
             }
         }
     }

@@ -119,6 +119,7 @@ final class HistoryWriter implements AutoCloseable {
         // The question fails when the driver is killed.
         var unused = CompletableFuture.runAsync(() -> doomed.ask("commit"), task -> new Thread(task, name).start());
         T result = event.get();
+        doomed.kill();
         doomed.close();
         note(Outcome.UNKNOWN);
         return result;

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -69,14 +70,17 @@ class TransactionHistoryTest {
         JAVA_CLASSIC,
         LIBRDKAFKA;
 
-        List<String> command() {
+        Driver start(List<String> arguments) throws IOException {
             return switch (this) {
-                case JAVA_VERSION_2 -> Programs.java("kafka-clients-4.4", HistoryDriver.class.getName());
-                case JAVA_CLASSIC -> Programs.java("kafka-clients-3.9", HistoryDriver.class.getName());
-                case LIBRDKAFKA ->
-                    List.of(
+                case JAVA_VERSION_2 -> Driver.inThread("kafka-clients-4.4", HistoryDriver.class, arguments);
+                case JAVA_CLASSIC -> Driver.inThread("kafka-clients-3.9", HistoryDriver.class, arguments);
+                case LIBRDKAFKA -> {
+                    List<String> command = new ArrayList<>(List.of(
                             Programs.file("kafka-drivers/target/conda/bin/python"),
-                            Programs.file("kafka-drivers/history.py"));
+                            Programs.file("kafka-drivers/history.py")));
+                    command.addAll(arguments);
+                    yield Driver.inProcess(command);
+                }
             };
         }
     }
@@ -119,15 +123,14 @@ class TransactionHistoryTest {
         cluster = closeLater(LiveCluster.start(
                 directory,
                 NODES,
-                node -> Map.of(
-                        "QUORATE_CLUSTER_NODES",
-                        peers,
-                        "QUORATE_PEER_LISTEN",
-                        "127.0.0.1:" + peerPorts.get(node - 1),
-                        "QUORATE_KAFKA_LISTEN",
-                        "127.0.0.1:" + kafkaPorts.get(node - 1),
-                        "QUORATE_KAFKA_ADVERTISE",
-                        proxy.address(node)),
+                node -> {
+                    Map<String, String> settings = new HashMap<>(LiveCluster.SLOW_TICKS);
+                    settings.put("QUORATE_CLUSTER_NODES", peers);
+                    settings.put("QUORATE_PEER_LISTEN", "127.0.0.1:" + peerPorts.get(node - 1));
+                    settings.put("QUORATE_KAFKA_LISTEN", "127.0.0.1:" + kafkaPorts.get(node - 1));
+                    settings.put("QUORATE_KAFKA_ADVERTISE", proxy.address(node));
+                    return settings;
+                },
                 QuorateProcess.usualLauncher()));
         quorate = closeLater(cluster.connect());
         quorate.admin().createTopic(TOPIC, PARTITIONS, NODES);
@@ -311,8 +314,7 @@ class TransactionHistoryTest {
     }
 
     private Driver start(Client client, String verb, String name) {
-        List<String> command = new ArrayList<>(client.command());
-        command.addAll(List.of(
+        List<String> arguments = List.of(
                 verb,
                 "name=" + name,
                 "topic=" + TOPIC,
@@ -320,9 +322,9 @@ class TransactionHistoryTest {
                 "timeout=" + REQUEST_TIMEOUT_MILLIS,
                 IntStream.rangeClosed(1, NODES)
                         .mapToObj(proxy::address)
-                        .collect(Collectors.joining(",", "bootstrap=", ""))));
+                        .collect(Collectors.joining(",", "bootstrap=", "")));
         try {
-            return Driver.inProcess(command);
+            return client.start(arguments);
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }

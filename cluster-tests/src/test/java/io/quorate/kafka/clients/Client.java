@@ -4,13 +4,8 @@ package io.quorate.kafka.clients;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 
 /** The rows of the table of clients: how each driver starts, and what its client can do. */
@@ -26,8 +21,6 @@ enum Client {
     KAFKAJS,
     PLATFORMATIC;
 
-    private static final Map<String, ClassLoader> LOADERS = new HashMap<>();
-
     /** Whether {@code -Dkafka.clients} has this client. */
     boolean isChosen() {
         return name().matches(System.getProperty("kafka.clients", ".*"));
@@ -42,8 +35,8 @@ enum Client {
             arguments.add("protocol=consumer");
         }
         return switch (this) {
-            case JAVA_3_9 -> Driver.inThread(loader("kafka-clients-3.9"), arguments);
-            case JAVA_4_4, JAVA_4_4_KIP_848 -> Driver.inThread(loader("kafka-clients-4.4"), arguments);
+            case JAVA_3_9 -> Driver.inThread("kafka-clients-3.9", JavaDriver.class, arguments);
+            case JAVA_4_4, JAVA_4_4_KIP_848 -> Driver.inThread("kafka-clients-4.4", JavaDriver.class, arguments);
             case TOOLS -> process(Programs.java("kafka-tools", ToolsDriver.class.getName()), arguments);
             case KCAT -> script("/bin/bash", "kcat.sh", arguments);
             case PYTHON3_KAFKA -> script("/usr/bin/python3", "python3_kafka.py", arguments);
@@ -90,19 +83,5 @@ enum Client {
     private static Driver process(List<String> command, List<String> arguments) throws IOException {
         return Driver.inProcess(
                 Stream.concat(command.stream(), arguments.stream()).toList());
-    }
-
-    static synchronized ClassLoader loader(String program) throws IOException {
-        if (!LOADERS.containsKey(program)) {
-            // The clients warn of each fault that a test causes.
-            System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", System.getProperty("kafka.log", "error"));
-            List<URL> classPath = new ArrayList<>();
-            for (Path entry : Programs.classPath(program)) {
-                classPath.add(entry.toUri().toURL());
-            }
-            LOADERS.put(
-                    program, new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()));
-        }
-        return LOADERS.get(program);
     }
 }

@@ -64,8 +64,14 @@ public final class Driver implements AutoCloseable {
                 });
     }
 
-    /** Runs {@link JavaDriver} with the version of the client that the loader has. That saves the start of a JVM. */
-    static Driver inThread(ClassLoader loader, List<String> arguments) throws IOException {
+    /**
+     * Runs a driver with the version of the Java client that a program has. That saves the start of a JVM.
+     *
+     * @param driver has a constructor for the arguments, the input and the output, and ends at an interrupt
+     */
+    public static Driver inThread(String program, Class<? extends Callable<?>> driver, List<String> arguments)
+            throws IOException {
+        ClassLoader loader = Programs.loader(program);
         Pipe in = Pipe.open();
         Pipe out = Pipe.open();
         Pipe err = Pipe.open();
@@ -75,7 +81,7 @@ public final class Driver implements AutoCloseable {
                     PrintStream printed = printing(out);
                     PrintStream complaints = printing(err)) {
                 try {
-                    ((Callable<?>) loader.loadClass(JavaDriver.class.getName())
+                    ((Callable<?>) loader.loadClass(driver.getName())
                                     .getConstructor(List.class, InputStream.class, PrintStream.class)
                                     .newInstance(arguments, lines, printed))
                             .call();
@@ -176,7 +182,7 @@ public final class Driver implements AutoCloseable {
         assertEquals(0, end(), this::errors);
     }
 
-    /** Sends SIGKILL to a driver in a process, and waits until it has ended. */
+    /** Sends SIGKILL to a process, or interrupts a thread. Waits until the driver has ended. */
     public void kill() {
         kill.run();
         await("it is dead", status::isDone);

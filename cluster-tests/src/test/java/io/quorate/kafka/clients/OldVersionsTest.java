@@ -173,6 +173,6 @@ class OldVersionsTest {
     }
 
     private static Class<?> ofKafka39(String name) throws Exception {
-        return Client.loader("kafka-clients-3.9").loadClass("org.apache.kafka.common." + name);
+        return Programs.loader("kafka-clients-3.9").loadClass("org.apache.kafka.common." + name);
     }
 }

@@ -10,9 +10,14 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
@@ -21,6 +26,8 @@ import javax.tools.ToolProvider;
 public final class Programs {
     /** Tests run in the directory of their module. */
     private static final Path DIRECTORY = Path.of("programs").toAbsolutePath();
+
+    private static final Map<String, ClassLoader> LOADERS = new HashMap<>();
 
     private Programs() {}
 
@@ -45,6 +52,21 @@ public final class Programs {
         } catch (URISyntaxException failure) {
             throw new IllegalStateException(failure);
         }
+    }
+
+    /** Loads the {@link #classPath} of a program into this JVM, once for all tests. */
+    static synchronized ClassLoader loader(String program) throws IOException {
+        if (!LOADERS.containsKey(program)) {
+            // The clients warn of each fault that a test causes.
+            System.setProperty("org.slf4j.simpleLogger.defaultLogLevel", System.getProperty("kafka.log", "error"));
+            List<URL> classPath = new ArrayList<>();
+            for (Path entry : classPath(program)) {
+                classPath.add(entry.toUri().toURL());
+            }
+            LOADERS.put(
+                    program, new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()));
+        }
+        return LOADERS.get(program);
     }
 
     /** The command that runs a class with the jars of a program, in a JVM that starts quickly. */
@@ -81,12 +103,15 @@ public final class Programs {
         Stream<String> quick = Stream.of(
                 java,
                 "-XX:+UseSerialGC",
+                "-Xms256m", // A small heap would need many collections to grow.
                 "-Xmx256m",
+                "-XX:+UseTransparentHugePages", // In a virtual machine, each first touch of a page is costly.
                 "-XX:MetaspaceSize=256m", // Each growth would take a full collection.
                 "-XX:TieredStopAtLevel=1",
                 "-XX:Tier3InvocationThreshold=1000",
                 "-XX:-UsePerfData",
                 "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:ArchiveRelocationMode=0", // At a random address, Java must rewrite its archive of classes.
                 "-XX:-BytecodeVerificationRemote");
         return Stream.concat(quick, Stream.of(arguments)).toList();
     }
