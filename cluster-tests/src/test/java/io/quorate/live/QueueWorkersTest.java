@@ -16,9 +16,13 @@ import io.quorate.client.ReaderConfig;
 import io.quorate.client.TopicReader;
 import io.quorate.client.queue.Worker;
 import io.quorate.client.queue.WorkerConfig;
+import io.quorate.kafka.clients.Programs;
+import io.quorate.kafka.clients.SlowTicks;
 import io.quorate.live.JobHistory.Event;
 import io.quorate.live.JobHistory.Kind;
 import io.quorate.live.QueueWorkers.Protocol;
+import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestNode;
 import io.quorate.v1.GetQueueStatusRequest;
 import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.QueueCounts;
@@ -26,7 +30,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -44,11 +48,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,23 +58,18 @@ import org.slf4j.LoggerFactory;
 
 /** {@code -Dqueue.rounds=N} repeats the faults. */
 @Tag("kafka-clients")
-@DisplayName("A queue on three processes")
+@DisplayName("A queue on three nodes")
 @Timeout(900)
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class QueueWorkersTest {
     private static final Logger LOG = LoggerFactory.getLogger(QueueWorkersTest.class);
     private static final int PARTITIONS = 3;
     private static final int BURST = 30;
-    private static final List<String> HTTP = addresses();
-    private static final List<String> KAFKA = addresses();
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private static Path directory;
 
-    private static LiveCluster cluster;
+    private static TestCluster cluster;
     private static QuorateClient client;
-    /** Nodes start sooner with gRPC alone. */
-    private static boolean allProtocols = true;
 
     private final List<QuorateProcess> workers = new ArrayList<>();
     private final Path historyFile = directory.resolve("history");
@@ -83,32 +79,16 @@ class QueueWorkersTest {
     private IntSupplier deliveries = () -> history().since(0, Kind.GETS).size();
     private int jobs;
 
-    private static List<String> addresses() {
-        return LiveCluster.freePorts(3).stream()
-                .map(port -> "127.0.0.1:" + port)
-                .toList();
-    }
-
     @BeforeAll
     static void start() {
-        cluster = LiveCluster.start(
-                directory,
-                3,
-                node -> {
-                    Map<String, String> settings = new HashMap<>(LiveCluster.SLOW_TICKS);
-                    if (allProtocols) {
-                        settings.put("QUORATE_HTTP_LISTEN", HTTP.get(node - 1));
-                        settings.put("QUORATE_KAFKA_LISTEN", KAFKA.get(node - 1));
-                    }
-                    return settings;
-                },
-                QuorateProcess.usualLauncher());
-        client = cluster.connect();
+        cluster = TestCluster.start(SlowTicks.THREE_NODES_FOR_FAULTS.withHttp());
+        client = QuorateClient.connect(cluster.clientConfig().withRequestTimeout(Await.HANG));
     }
 
     @AfterEach
-    void killWorkers() {
+    void endFaults() {
         workers.forEach(QuorateProcess::kill);
+        cluster.restore();
     }
 
     @AfterAll
@@ -121,7 +101,6 @@ class QueueWorkersTest {
     }
 
     @Test
-    @Order(1)
     @DisplayName(
             "loses no job, and repeats no confirmed one, while nodes and 50 workers of all protocols are frozen and killed")
     void faults() throws IOException {
@@ -154,13 +133,13 @@ class QueueWorkersTest {
         whileJobsAreHeld(victims::pause);
         victims.resume();
 
-        LiveCluster.Node frozen = leaderOf(0);
-        amidJobs(frozen.process()::pause);
-        frozen.process().resume();
+        TestNode frozen = cluster.leader(TOPIC, 0);
+        amidJobs(frozen::pause);
+        frozen.resume();
 
-        LiveCluster.Node killed = leaderOf(1);
-        amidJobs(killed.process()::kill);
-        killed.start();
+        TestNode killed = cluster.leader(TOPIC, 1);
+        amidJobs(killed::kill);
+        killed.restart();
 
         whileJobsAreHeld(victims::kill);
         workers.remove(victims);
@@ -194,13 +173,12 @@ class QueueWorkersTest {
     @Test
     @DisplayName("repeats no job of a Java worker in a rolling restart, not even one that outlasts it")
     void rollingRestart() throws Exception {
-        allProtocols = false;
         create("steady", "tasks", "--lock 15s");
         Queue<Integer> begun = new ConcurrentLinkedQueue<>();
         deliveries = begun::size;
         CountDownLatch restarted = new CountDownLatch(1);
         // It knows only one node, which is restarted too.
-        try (QuorateClient own = QuorateClient.connect(cluster.node(1).clientAddress())) {
+        try (QuorateClient own = QuorateClient.connect(cluster.node(1).address())) {
             Worker worker = own.worker("steady", WorkerConfig.DEFAULT.withParallelism(8));
             Worker.Handler handler = job -> {
                 begun.add(Integer.valueOf(new String(job.value(), UTF_8)));
@@ -212,24 +190,23 @@ class QueueWorkersTest {
                     CompletableFuture.runAsync(() -> worker.run(handler), task -> new Thread(task).start());
             feedUntil("each partition has a long job", () -> begun.containsAll(List.of(0, 1, 2)));
 
-            for (LiveCluster.Node node : cluster.nodes()) {
+            for (TestNode node : cluster.nodes()) {
                 Await.slowly(
                         "node " + node.id() + " can stop",
                         Await.HANG,
-                        () -> cluster.quorate("node", "can-stop", "" + node.id())
-                                        .exitCode()
-                                == 0);
+                        () -> quorate("node", "can-stop", "" + node.id()).exitCode() == 0);
                 feed();
-                node.process().terminate();
+                CompletableFuture<Void> stopping =
+                        CompletableFuture.runAsync(node::stop, task -> new Thread(task).start());
                 feed();
-                node.process().awaitExit(Await.HANG);
-                node.start();
+                stopping.get();
+                node.restart();
                 int first = jobs;
                 feedUntil("the worker gets new jobs", () -> begun.stream().anyMatch(job -> job >= first));
                 Await.slowly(
                         "node " + node.id() + " is back",
                         LiveCluster.START_LIMIT,
-                        () -> cluster.quorate("health", node.clientAddress()).exitCode() == 0);
+                        () -> quorate("health", node.address()).exitCode() == 0);
             }
             restarted.countDown();
 
@@ -245,7 +222,7 @@ class QueueWorkersTest {
     private void create(String queue, String topic, String options) {
         client.admin().createTopic(topic, PARTITIONS, 3);
         QuorateProcess.Outcome created =
-                cluster.quorate(("queue create " + queue + " " + topic + " --timeout 1m " + options).split(" "));
+                quorate(("queue create " + queue + " " + topic + " --timeout 1m " + options).split(" "));
         assertEquals(0, created.exitCode(), created::toString);
         producers = IntStream.range(0, PARTITIONS)
                 .mapToObj(partition -> client.producer(topic, ProducerConfig.DEFAULT.withPartition(partition)))
@@ -253,12 +230,8 @@ class QueueWorkersTest {
     }
 
     private QuorateProcess startWorkers(int first) {
-        List<String> java = List.of(
+        List<String> java = Programs.jvm(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:Tier3InvocationThreshold=1000",
-                "-Xmx128m",
                 "-cp",
                 System.getProperty("java.class.path"),
                 QueueWorkers.class.getName());
@@ -276,10 +249,18 @@ class QueueWorkersTest {
             Integer.toString(first),
             historyFile.toString(),
             holdFile.toString(),
-            String.join(",", cluster.bootstrap()),
-            String.join(",", HTTP),
-            String.join(",", KAFKA)
+            addresses(TestNode::address),
+            addresses(node -> node.httpUri().getAuthority()),
+            cluster.kafkaAddress()
         };
+    }
+
+    private static String addresses(Function<TestNode, String> address) {
+        return cluster.nodes().stream().map(address).collect(Collectors.joining(","));
+    }
+
+    private static QuorateProcess.Outcome quorate(String... arguments) {
+        return QuorateProcess.runInThisJvm(directory, Map.of("QUORATE_BOOTSTRAP", cluster.uri()), arguments);
     }
 
     /** Hits workers of each protocol in the middle of their jobs, and waits until other workers have finished those. */
@@ -340,7 +321,7 @@ class QueueWorkersTest {
 
     private QueueCounts awaitFinished(String queue) {
         producers.forEach(Producer::flush);
-        ManagedChannel channel = NodeChannel.to(cluster.node(1).clientAddress());
+        ManagedChannel channel = NodeChannel.to(cluster.node(1).address());
         GetQueueStatusRequest request =
                 GetQueueStatusRequest.newBuilder().setQueue(queue).build();
         QueueCounts.Builder counts = QueueCounts.newBuilder();
@@ -370,10 +351,6 @@ class QueueWorkersTest {
             }
         }
         return dead;
-    }
-
-    private static LiveCluster.Node leaderOf(int partition) {
-        return cluster.node(cluster.awaitLeader(client, TOPIC, partition, 1).leaderId());
     }
 
     private JobHistory history() {
