@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.kafka.clients.Driver;
 import io.quorate.kafka.clients.Programs;
+import io.quorate.kafka.clients.SlowTicks;
 import io.quorate.live.LiveCluster;
 import io.quorate.testkit.TestCluster;
 import java.io.IOException;
@@ -40,7 +41,7 @@ class ExactlyOnceTest {
             """;
 
     @AutoClose
-    private static final TestCluster CLUSTER = TestCluster.start(3);
+    private static final TestCluster CLUSTER = TestCluster.start(SlowTicks.THREE_NODES_FOR_FAULTS);
 
     @AutoClose
     private final KafkaProducer<String, String> producer = new JavaClients(CLUSTER.kafkaAddress()).producer(Map.of());
