@@ -25,6 +25,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -54,15 +55,11 @@ class MonitoringLiveTest {
     @Test
     @DisplayName("has data for each panel and alert, and raises the right alerts as the nodes are killed one by one")
     void outage(@TempDir Path directory, @TempDir Path archive) throws Exception {
-        Map<String, String> settings = Map.of(
-                "QUORATE_LOG_FORMAT",
-                "json",
-                "QUORATE_LOG_RETENTION_CHECK_INTERVAL_MS",
-                "500",
-                "QUORATE_ARCHIVE_URL",
-                archive.toString(),
-                "QUORATE_ARCHIVE_INTERVAL_MS",
-                "2000");
+        Map<String, String> settings = new HashMap<>(LiveCluster.SLOW_TICKS);
+        settings.put("QUORATE_LOG_FORMAT", "json");
+        settings.put("QUORATE_LOG_RETENTION_CHECK_INTERVAL_MS", "500");
+        settings.put("QUORATE_ARCHIVE_URL", archive.toString());
+        settings.put("QUORATE_ARCHIVE_INTERVAL_MS", "2000");
         try (LiveCluster nodes = LiveCluster.startWithHttp(directory, 3, settings);
                 Prometheus scraper = new Prometheus(
                         directory,
