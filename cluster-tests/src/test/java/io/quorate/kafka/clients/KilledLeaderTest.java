@@ -29,7 +29,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @DisplayName("A client of Kafka whose leader is killed")
 class KilledLeaderTest {
     private static final int KILLS = Integer.getInteger("kafka.kills", 3);
-    private static final int RECORDS_PER_SECOND = 200;
+
+    /** A pause is measured to the time between two records. */
+    private static final int RECORDS_PER_SECOND = Integer.getInteger("kafka.rate", 60);
 
     @AutoClose
     private final TestCluster cluster = TestCluster.start(3);
