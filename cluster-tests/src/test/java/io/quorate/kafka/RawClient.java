@@ -60,6 +60,20 @@ public final class RawClient implements AutoCloseable {
     }
 
     public static RawClient withTls(String hostAndPort, Tls tls) {
+        return withTls(hostAndPort, contextOf(tls));
+    }
+
+    /** Many connections are cheaper with one context: it has read the keys, and may resume a session. */
+    public static RawClient withTls(String hostAndPort, SSLContext context) {
+        HostPort address = HostPort.parse(hostAndPort);
+        try {
+            return new RawClient(context.getSocketFactory().createSocket(address.host(), address.port()));
+        } catch (IOException failure) {
+            throw new IllegalStateException(failure);
+        }
+    }
+
+    public static SSLContext contextOf(Tls tls) {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
@@ -69,9 +83,8 @@ public final class RawClient implements AutoCloseable {
                             .toArray(KeyManager[]::new),
                     new TrustManager[] {Trust.of(Pem.certificates(tls.caFile().orElseThrow()))},
                     null);
-            HostPort address = HostPort.parse(hostAndPort);
-            return new RawClient(context.getSocketFactory().createSocket(address.host(), address.port()));
-        } catch (IOException | GeneralSecurityException failure) {
+            return context;
+        } catch (GeneralSecurityException failure) {
             throw new IllegalStateException(failure);
         }
     }

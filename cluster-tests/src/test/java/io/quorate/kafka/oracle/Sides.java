@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.oracle;
 
-import io.quorate.client.Tls;
 import io.quorate.kafka.RawClient;
 import io.quorate.kafka.apps.KafkaBroker;
 import io.quorate.live.Await;
@@ -16,6 +15,7 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import javax.net.ssl.SSLContext;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData.OpData;
 import org.apache.kafka.common.message.AlterClientQuotasResponseData;
@@ -56,7 +56,8 @@ final class Sides implements AutoCloseable {
 
     private final KafkaBroker broker;
     private final TestCluster cluster;
-    private final Tls administrator;
+    private final SSLContext administrator;
+    private final SSLContext stranger;
     private final Answers<RawClient> own;
     private final Map<ApiMessageType, List<Integer>> versions = new TreeMap<>();
     private int marks;
@@ -88,7 +89,9 @@ final class Sides implements AutoCloseable {
                     .withZones("a")
                     .withSetting("disk.low_free_bytes", "1MiB")
                     .withSetting("disk.critical_free_bytes", "1MiB"));
-            administrator = cluster.clientConfig("admin").tls().orElseThrow();
+            administrator =
+                    RawClient.contextOf(cluster.clientConfig("admin").tls().orElseThrow());
+            stranger = RawClient.contextOf(cluster.clientConfig().tls().orElseThrow());
             broker.awaitListening();
             own = asAdministrator();
             for (var api : own.quorate()
@@ -151,13 +154,15 @@ final class Sides implements AutoCloseable {
     }
 
     Answers<RawClient> asAdministrator() {
-        return new Answers<>(new RawClient(broker.address()), RawClient.withTls(cluster.node(1), administrator));
+        return new Answers<>(
+                new RawClient(broker.address()),
+                RawClient.withTls(cluster.node(1).kafkaAddress(), administrator));
     }
 
     Answers<RawClient> withoutLogin() {
         return new Answers<>(
                 new RawClient(broker.saslAddress()),
-                RawClient.withTls(cluster.node(1), cluster.clientConfig().tls().orElseThrow()));
+                RawClient.withTls(cluster.node(1).kafkaAddress(), stranger));
     }
 
     Set<ApiMessageType> served() {
