@@ -1,4 +1,4 @@
-// Gives each test an empty page, and holds every page to the rules that apply to all screens.
+// Gives each test a page, and holds every page to the rules that apply to all screens.
 import assert from 'node:assert/strict';
 import {after, it} from 'node:test';
 import axe from 'axe-core';
@@ -13,7 +13,8 @@ const RULES = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-pra
 /** The themes differ only in their colours. */
 const RULES_BY_THEME = {dark: ['color-contrast', 'link-in-text-block'], light: RULES};
 
-const browser = await launchBrowser();
+// Without these options, each load of the console starts a process, which compiles all scripts anew.
+const browser = await launchBrowser('--disable-site-isolation-trials', '--renderer-process-limit=1');
 after(() => browser.close());
 
 // The authority of a dev cluster is new at each start, and Chromium takes authorities only from the user's own database.
@@ -42,25 +43,48 @@ await tab.addInitScript(() => addEventListener('securitypolicyviolation', event 
 // Playwright checks a click's target only when the mouse goes down. Arriving data may move the target before it goes up again.
 await profile.addInitScript(() => document.addEventListener('pointerdown', ({target, pointerId}) => target.closest('a, button')?.setPointerCapture(pointerId)));
 
+let previousPassed = false;
+
+const define = (name, prepare, story) => it(name, async test => {
+  try {
+    await tab.setViewportSize(WIDE);
+    await prepare();
+    await story(tab, breaches);
+    assert.deepEqual(breaches, []);
+    previousPassed = true;
+  } catch (failure) {
+    previousPassed = false;
+    test.diagnostic(`${tab.url()} shows:\n${(await tab.locator('body').ariaSnapshot().catch(String)).slice(0, 10_000)}`);
+    throw failure;
+  } finally {
+    await Promise.all([tab.unrouteAll(), ...profile.pages().filter(page => page !== tab).map(page => page.close())]);
+  }
+});
+
+async function emptyPage() {
+  await tab.goto('about:blank');
+  await profile.clearCookies();
+  breaches.length = 0;
+  ownOrigin = undefined;
+}
+
+/** The console closes its dialog and drops its answers when it leaves a screen. */
+async function leaveScreen() {
+  await tab.evaluate(() => (location.hash = '#/no-such-screen'));
+  await see(tab, 'The console has no such screen');
+}
+
 /**
  * A test that gets an empty page, without a login. It also fails if the page breaks the content security policy, asks an origin
  * other than that of its first address, opens an alert, or throws. The second argument of `story` lists these breaches.
  */
-export const inBrowser = (name, story) => it(name, async test => {
-  breaches.length = 0;
-  ownOrigin = undefined;
-  await tab.setViewportSize(WIDE);
-  try {
-    await story(tab, breaches);
-    assert.deepEqual(breaches, []);
-  } catch (failure) {
-    test.diagnostic(`${tab.url()} shows:\n${(await tab.locator('body').ariaSnapshot().catch(String)).slice(0, 10_000)}`);
-    throw failure;
-  } finally {
-    await Promise.all(profile.pages().map(page => (page === tab ? page.goto('about:blank') : page.close())));
-    await Promise.all([profile.clearCookies(), tab.unrouteAll()]);
-  }
-});
+export const inBrowser = (name, story) => define(name, emptyPage, story);
+
+/**
+ * Like `inBrowser`, but goes on with the console and the login of the test before it, since loading costs more than most tests.
+ * Both must use the same address. Give each screen one test with `inBrowser`, which draws it before any data has arrived.
+ */
+export const inSameConsole = (name, story) => define(name, () => (previousPassed ? leaveScreen() : emptyPage()), story);
 
 /** Waits until a visible element within `place` has the text. A string must appear character for character. */
 export function see(place, text) {

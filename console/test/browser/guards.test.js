@@ -4,7 +4,7 @@ import {after, before, describe} from 'node:test';
 import {setTimeout as pause} from 'node:timers/promises';
 import {startCluster} from '../../tools/cluster.js';
 import {rows} from '../guards.js';
-import {assertAccessible, inBrowser, press, see, table} from './browser.js';
+import {assertAccessible, inSameConsole, press, see, table} from './browser.js';
 import {QUICK_START} from './fixtures.js';
 
 const RECORDS = 10;
@@ -110,7 +110,7 @@ const GUARDS = {
 
 describe('an action that can destroy something has its guard', () => {
   for (const {guard, trial, words} of rows('action').filter(row => row.trial)) {
-    inBrowser(`${guard}: ${trial}`, async page => {
+    inSameConsole(`${guard}: ${trial}`, async page => {
       const name = trial.includes('%') ? await fixture(trial) : '';
 
       await GUARDS[guard](await begin(page, trial, name), words);
@@ -119,7 +119,7 @@ describe('an action that can destroy something has its guard', () => {
 });
 
 describe('a dialog that deletes records', () => {
-  inBrowser('names the queues that have not finished them', async page => {
+  inSameConsole('names the queues that have not finished them', async page => {
     const name = await fixture('');
     await cluster.call('POST /v1/queues', {queue: `${name}-jobs`, topics: [name]});
     while ((await cluster.call(`GET /v1/summaries/queues?topic=${name}`)).queues[0]?.counts?.waiting !== String(RECORDS)) {
@@ -136,7 +136,7 @@ describe('a dialog that deletes records', () => {
 });
 
 describe('the retention of a topic', () => {
-  inBrowser('is shown with its unit, and gets longer without a question', async page => {
+  inSameConsole('is shown with its unit, and gets longer without a question', async page => {
     const name = await fixture('', {'retention.ms': '604800000'});
     const open = await begin(page, 'topics/% > Change', name);
     const field = open.dialog.getByLabel('Keep records for');
@@ -148,7 +148,7 @@ describe('the retention of a topic', () => {
     await see(table(page, 'Settings'), '14d');
   });
 
-  inBrowser('is shown if it is inherited, and ends when its field is emptied', async page => {
+  inSameConsole('is shown if it is inherited, and ends when its field is emptied', async page => {
     const setDefault = age => cluster.call('POST /v1/cluster/changes', {alterSettings: {settings: {'log.retention.ms': age}}});
     await setDefault('7d');
     const name = await fixture('').finally(() => setDefault(''));
@@ -162,7 +162,7 @@ describe('the retention of a topic', () => {
     assert.deepEqual((await cluster.call(`GET /v1/topics/${name}?maxStalenessMs=0`)).topic.settings, {});
   });
 
-  inBrowser('is shown after its change, also by a node that lags until it is asked to catch up', async page => {
+  inSameConsole('is shown after its change, also by a node that lags until it is asked to catch up', async page => {
     const name = await fixture('', {'retention.ms': '7d'});
     const stale = await cluster.call(`GET /v1/topics/${name}`);
     const open = await begin(page, 'topics/% > Change > Keep records for=9d', name);
@@ -177,13 +177,13 @@ describe('the retention of a topic', () => {
     await see(table(page, 'Settings'), '9d');
   });
 
-  inBrowser('gets a warning if the policy gives it no effect', async page => {
+  inSameConsole('gets a warning if the policy gives it no effect', async page => {
     await carryOut(await begin(page, 'topics/%-compacted > Change > Keep records for=7d', await fixture('%-compacted')));
 
     await see(page, 'retention.ms deletes nothing while');
   });
 
-  inBrowser('is priced when it begins to apply because the empty cleanup.policy is removed', async page => {
+  inSameConsole('is priced when it begins to apply because the empty cleanup.policy is removed', async page => {
     const name = await fixture('', {'cleanup.policy': 'none', 'retention.ms': '1'});
 
     const open = await begin(page, 'topics/% > Change > Other settings=cleanup.policy=', name);
@@ -191,7 +191,7 @@ describe('the retention of a topic', () => {
     await GUARDS.price(open, 'A retention of 1ms may delete up to 10 of the 10 records');
   });
 
-  inBrowser('is refused without a unit if Enter follows the last key before the next frame', async page => {
+  inSameConsole('is refused without a unit if Enter follows the last key before the next frame', async page => {
     const open = await begin(page, 'topics/% > Change', await fixture(''));
 
     await open.dialog.getByLabel('Keep records for').evaluate(field => {
@@ -205,7 +205,7 @@ describe('the retention of a topic', () => {
     await see(open.dialog, '30 has no unit');
   });
 
-  inBrowser('is priced anew after an edit, and can be changed although the records cannot be counted', async page => {
+  inSameConsole('is priced anew after an edit, and can be changed although the records cannot be counted', async page => {
     const name = await fixture('');
     const open = await begin(page, 'topics/% > Change > Keep records for=30d', name);
     await seePrice(open, 'deletes no record yet');
@@ -220,7 +220,7 @@ describe('the retention of a topic', () => {
 });
 
 describe('the diagnosis of a group without members', () => {
-  inBrowser('says what deleting it costs, and has no command to copy', async page => {
+  inSameConsole('says what deleting it costs, and has no command to copy', async page => {
     await page.goto(`${cluster.addressOfNode(1)}#/groups/${await fixture('')}`);
 
     await see(page.locator('.remedy'), 'quorate group delete');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import {readFile} from 'node:fs/promises';
 import {after, before, describe} from 'node:test';
 import {startCluster} from '../../tools/cluster.js';
-import {assertAccessible, barriers, follow, heading, inBrowser, loaded, press, see, table, valueOf} from './browser.js';
+import {assertAccessible, barriers, follow, heading, inBrowser, inSameConsole, loaded, press, see, table, valueOf} from './browser.js';
 import {createTopic, join, killAllBut, markup, postFrom, QUICK_START, serveSite} from './fixtures.js';
 
 let cluster;
@@ -111,7 +111,7 @@ describe('each screen passes axe in both themes and two widths', () => {
     assert.deepEqual(found, []);
   });
 
-  inBrowser('the dialog of an action', async page => {
+  inSameConsole('the dialog of an action', async page => {
     await open(page, 'topics');
     await press(page, 'Create topic');
     await see(page.getByRole('dialog'), 'quorate topic create NAME');
@@ -119,7 +119,7 @@ describe('each screen passes axe in both themes and two widths', () => {
     await assertAccessible(page);
   });
 
-  inBrowser('the dialog that finds a name', async page => {
+  inSameConsole('the dialog that finds a name', async page => {
     await open(page, 'topics');
     await press(page, 'Find');
     await page.getByRole('option', {name: 'orders'}).waitFor();
@@ -185,7 +185,7 @@ describe('markup stays text', () => {
     }
   });
 
-  inBrowser('in the columns of a field and a header, which the address keeps', async page => {
+  inSameConsole('in the columns of a field and a header, which the address keeps', async page => {
     await open(page, 'records', {topic: 'markup'});
     await press(page, 'Columns');
     for (const name of [`.${markup('field')}`, markup('name'), 'Value']) {
@@ -207,7 +207,7 @@ describe('markup stays text', () => {
     assert.equal(shown, JSON.stringify({[markup('field')]: markup('string')}, null, 2));
   });
 
-  inBrowser('an address in a value is no link, and control and direction characters are escapes', async page => {
+  inSameConsole('an address in a value is no link, and control and direction characters are escapes', async page => {
     await open(page, 'records', {topic: 'markup', record: '0-2'});
     const value = page.getByRole('group', {name: 'Value', exact: true});
 
@@ -215,7 +215,7 @@ describe('markup stays text', () => {
     assert.equal(await page.getByRole('link', {name: 'https:'}).count(), 0);
   });
 
-  inBrowser('in a record that is typed into the console', async page => {
+  inSameConsole('in a record that is typed into the console', async page => {
     await open(page, 'records', {topic: 'markup'});
     await press(page, 'Append');
     const dialog = page.getByRole('dialog');
@@ -249,7 +249,7 @@ describe('markup stays text', () => {
     await see(page, `member <b>member</b> joined group "${group}"`);
   });
 
-  inBrowser('in a name that is found by keyboard', async page => {
+  inSameConsole('in a name that is found by keyboard', async page => {
     await open(page, 'nodes');
     await table(page, 'Nodes').waitFor();
 
@@ -280,7 +280,7 @@ describe('records that were moved from another cluster are found', () => {
 
   before(() => createTopic(cluster, 'moved', [stamped(2001, {keyBase64: 'AAAD6A=='}), stamped(2003), stamped(2005)]));
 
-  inBrowser('by their timestamp, and by a binary key', async page => {
+  inSameConsole('by their timestamp, and by a binary key', async page => {
     await open(page, 'records', {topic: 'moved', from: 'time'});
     await follow(page, 'Timestamp');
     await page.getByLabel('From timestamp').fill('2002-01-01T00:00');
@@ -309,7 +309,7 @@ describe('a record that the console writes', () => {
 
   before(() => cluster.call('POST /v1/topics', {topic: 'written', partitions: 3}));
 
-  inBrowser('has the chosen partition, bytes and tombstone, and flawed JSON is held back', async page => {
+  inSameConsole('has the chosen partition, bytes and tombstone, and flawed JSON is held back', async page => {
     await open(page, 'records', {topic: 'written'});
     await press(page, 'Append');
     const dialog = page.getByRole('dialog');
@@ -332,7 +332,7 @@ describe('a record that the console writes', () => {
     assert.deepEqual(await last('written', 2), {keyBase64: 'AP8=', value: null, headers: [{name: 'h', valueBase64: '/w=='}]});
   });
 
-  inBrowser('differs from its original only by the edit, although the page had only the beginning of the value', async page => {
+  inSameConsole('differs from its original only by the edit, although the page had only the beginning of the value', async page => {
     const headers = [{name: 'same', value: null}, {name: 'same', value: ''}, {name: 'same', valueBase64: 'wyg='}, {name: 'lines', value: 'a\r\nb'}];
     const original = {keyBase64: 'wyg=', value: `\n9007199254740993\r\n${'x'.repeat(40_000)}\r\nend\n`, headers};
     await cluster.call('POST /v1/topics/written/partitions/0/records', {records: [original]});
@@ -348,7 +348,7 @@ describe('a record that the console writes', () => {
     assert.deepEqual(await last('written', 0), {...original, value: `new${original.value}`});
   });
 
-  inBrowser('goes from a dead letter back to the partition that the dialog names', async page => {
+  inSameConsole('goes from a dead letter back to the partition that the dialog names', async page => {
     const marks = Object.entries({topic: 'written', partition: '1', offset: '0', group: 'billing', reason: 'failed', attempts: '3', cause: markup('cause')});
     await createTopic(cluster, 'letters', [{key: 'ann', value: 'poison', headers: marks.map(([name, value]) => ({name: `quorate.dead.${name}`, value}))}]);
     await open(page, 'records', {topic: 'letters'});
@@ -368,7 +368,7 @@ describe('a record that the console writes', () => {
 });
 
 describe('a topic', () => {
-  inBrowser('is found by a part of its name, and shows who reads it and its traffic', async page => {
+  inSameConsole('is found by a part of its name, and shows who reads it and its traffic', async page => {
     await open(page, 'topics', {name: 'RDER'});
     assert.equal(await table(page, 'Topics').getByRole('cell').getByRole('link').textContent(), 'orders');
 
@@ -381,7 +381,7 @@ describe('a topic', () => {
 });
 
 describe('the page of a compacted topic', () => {
-  inBrowser('shows the latest value of a key of any bytes, and says if there is none', async page => {
+  inSameConsole('shows the latest value of a key of any bytes, and says if there is none', async page => {
     await cluster.call('POST /v1/topics', {topic: 'table', partitions: 2, settings: {'cleanup.policy': 'compact', compaction: 'on'}});
     const records = [{key: '..', value: 'old'}, {key: '..', value: markup('new')}, {keyBase64: 'AP8=', value: 'of bytes'}];
     await cluster.call('POST /v1/topics/table/records', {records});
@@ -419,7 +419,7 @@ describe('numbers of 64 bits stay exact', () => {
 
   before(() => createTopic(cluster, 'numbers', [{value, timestampMs}]));
 
-  inBrowser('in the JSON and the timestamp of a record, and in its copy', async page => {
+  inSameConsole('in the JSON and the timestamp of a record, and in its copy', async page => {
     await open(page, 'records', {topic: 'numbers', record: '0-0'});
     await see(valueOf(page, 'Timestamp'), timestampMs);
     assert.equal(await page.getByRole('group', {name: 'Value', exact: true}).textContent(), '{\n  "id": 9007199254740993,\n  "most": 18446744073709551615\n}');
@@ -456,7 +456,7 @@ describe('a value of 16 MiB leaves the page responsive, because only a part of i
   }
 
   for (const {name, topic, bytes, first, last} of cases) {
-    inBrowser(`${name}: the list is small, each part can be read, and the download is whole`, async page => {
+    inSameConsole(`${name}: the list is small, each part can be read, and the download is whole`, async page => {
       await createTopic(cluster, topic, [{valueBase64: bytes.toString('base64')}]);
       const shown = text => page.getByLabel('Value', {exact: true}).filter({hasText: text}).waitFor();
 
@@ -515,7 +515,7 @@ describe('a stuck group', () => {
 });
 
 describe('a queue', () => {
-  inBrowser('shows its records by state, and a silent partition as unknown', async page => {
+  inSameConsole('shows its records by state, and a silent partition as unknown', async page => {
     await createTopic(cluster, 'jobs', [{value: 'a'}, {value: 'b'}, {value: 'c'}]);
     await cluster.call('POST /v1/queues', {queue: 'mail', topics: ['jobs'], settings: {'share.record.lock.duration.ms': '3600000'}});
     await cluster.call('POST /v1/queues/mail/receive', {maxRecords: 1, waitMs: 20_000});
@@ -557,7 +557,7 @@ describe('a node', () => {
 describe('an answer that is lacking or late', () => {
   const refuse = (reason, message) => route => route.fulfill({status: 503, json: {error: {reason, message, retryable: true}}});
 
-  inBrowser('a dialog sends a change again that has met no leader, but not one whose outcome is unknown', async page => {
+  inSameConsole('a dialog sends a change again that has met no leader, but not one whose outcome is unknown', async page => {
     await open(page, 'topics/orders/1');
     await press(page, 'Move');
     const dialog = page.getByRole('dialog');
@@ -569,7 +569,7 @@ describe('an answer that is lacking or late', () => {
     await see(dialog, 'The leader was replaced. The change may have been made all the same.');
   });
 
-  inBrowser('a list whose new filter gets no answer does not show the rows of the old one', async page => {
+  inSameConsole('a list whose new filter gets no answer does not show the rows of the old one', async page => {
     await open(page, 'topics');
     await table(page, 'Topics').waitFor();
     await page.route(/contains=zz/, refuse('NO_LEADER', 'there is no leader'));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import {after, before, describe} from 'node:test';
 import {startCluster} from '../../tools/cluster.js';
-import {assertAccessible, follow, heading, inBrowser, loaded, press, see, table} from './browser.js';
+import {assertAccessible, follow, heading, inBrowser, inSameConsole, loaded, press, see, table} from './browser.js';
 import {createTopic, killAllBut, markup, postFrom, QUICK_START, serveSite} from './fixtures.js';
 
 /** Ann may read the topic orders, and nothing else. */
@@ -47,6 +47,9 @@ async function openAs(page, login, path, params) {
   await submitLogin(page, login);
   await page.getByRole('button', {name: 'Log out'}).waitFor();
 }
+
+/** For a test that may have got the console, with this login, from the test before it. */
+const goOnAs = (page, login, path, params) => (page.url() === 'about:blank' ? openAs(page, login, path, params) : open(page, path, params));
 
 /** The browser's own view of the login, which no page has. */
 async function cookieOf(page) {
@@ -153,8 +156,8 @@ describe('a user with one topic', () => {
     await see(table(page, 'Records'), 'two chairs');
   });
 
-  inBrowser('is told which right a screen needs', async page => {
-    await openAs(page, ann, 'groups');
+  inSameConsole('is told which right a screen needs', async page => {
+    await goOnAs(page, ann, 'groups');
     await see(page, 'No groups that you may see');
 
     for (const [path, right] of [['timeline', 'describe on the cluster'], ['records?topic=salaries', 'read on the topic salaries'], ['nodes', 'describe on the cluster']]) {
@@ -163,10 +166,10 @@ describe('a user with one topic', () => {
     }
   });
 
-  inBrowser('finds the actions disabled, each with the right that it needs', async page => {
+  inSameConsole('finds the actions disabled, each with the right that it needs', async page => {
     const disabled = name => page.getByRole('button', {name, exact: true, disabled: true}).getAttribute('title');
 
-    await openAs(page, ann, 'topics/orders');
+    await goOnAs(page, ann, 'topics/orders');
     assert.equal(await disabled('Delete'), 'This needs the right delete on the topic orders.');
 
     await open(page, 'records', {topic: 'orders'});
@@ -224,17 +227,17 @@ describe('on the screen Access, markup stays text and each view passes axe', () 
     ['the audit log', {view: 'audit'}, 'Audit log', '<b>rule</b>'],
   ];
 
-  for (const [name, params, list, text] of views) {
-    inBrowser(name, async page => {
-      await openAs(page, root, 'access', params);
+  for (const [at, [name, params, list, text]] of views.entries()) {
+    (at === 0 ? inBrowser : inSameConsole)(name, async page => {
+      await goOnAs(page, root, 'access', params);
 
       await see(table(page, list), text);
       await assertAccessible(page);
     });
   }
 
-  inBrowser('the answer to a question about a right, above the quotas', async page => {
-    await openAs(page, root, 'access', {view: 'quotas', user: 'eve', may: 'read', kind: 'group', on: markup('rule')});
+  inSameConsole('the answer to a question about a right, above the quotas', async page => {
+    await goOnAs(page, root, 'access', {view: 'quotas', user: 'eve', may: 'read', kind: 'group', on: markup('rule')});
 
     const answer = page.getByRole('region', {name: 'Ask about a right'}).getByRole('status');
     await see(answer, 'Yes.');

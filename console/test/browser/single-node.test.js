@@ -1,11 +1,13 @@
-// Records in Avro, Protobuf and JSON Schema. A stand-in is the node's schema registry. SCREENSHOTS names a folder for pictures.
+// The console of one node, with records in Avro, Protobuf and JSON Schema, and with an open transaction, which changes what other
+// screens say. A stand-in is the node's schema registry. SCREENSHOTS names a folder for pictures.
 import assert from 'node:assert/strict';
+import {spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {createServer} from 'node:http';
 import {after, before, describe} from 'node:test';
-import {startCluster} from '../../tools/cluster.js';
-import {inBrowser, press, see, table, valueOf} from './browser.js';
-import {markup, QUICK_START} from './fixtures.js';
+import {QUORATE, startCluster} from '../../tools/cluster.js';
+import {assertAccessible, inBrowser, press, see, table, valueOf} from './browser.js';
+import {createTopic, markup, QUICK_START} from './fixtures.js';
 
 /** The first whole number that JavaScript rounds. */
 const BIG = '9007199254740993';
@@ -73,5 +75,41 @@ describe('records with schemas', () => {
     await see(valueOf(page, 'Value schema'), 'has no schema 99');
     await see(value, '00 00 00 00 63 ff');
     await picture('unknown');
+  });
+});
+
+describe('a transaction that holds readers back', () => {
+  const HELD = /Transaction "bench-\d+" has been open for \d+ (s|min), and holds back committed readers at offset 2\./;
+
+  let writer;
+  let ended;
+
+  before(async () => {
+    await createTopic(cluster, 'held', [{value: 'a'}, {value: 'b'}]);
+    const [{clientAddress}] = (await cluster.call('GET /v1/cluster')).nodes;
+    // This transaction would commit after 1,000 s.
+    writer = spawn(QUORATE, ['bench', 'held', '-b', clientAddress, '--transaction', '1000', '--rate', '1'], {stdio: ['ignore', 'ignore', 'inherit']});
+    ended = once(writer, 'exit');
+  });
+
+  after(async () => {
+    writer?.kill('SIGKILL');
+    await ended;
+  });
+
+  inBrowser('is named on the pages of its topic and its partition, until it is aborted', async page => {
+    await page.goto(`${cluster.address}#/topics/held`);
+    await see(page, HELD);
+
+    await page.goto(`${cluster.address}#/topics/held/0`);
+    await see(valueOf(page, 'Stable offset'), /^2/);
+    await see(page, HELD);
+    await assertAccessible(page);
+
+    const {transactions: [{transactionalId}]} = await cluster.call('GET /v1/transactions');
+    writer.kill('SIGKILL');
+    await cluster.call(`POST /v1/transactions/${transactionalId}/abort`, {});
+    await see(page, 'appends and reads are served');
+    await valueOf(page, 'Stable offset').waitFor({state: 'detached'});
   });
 });
