@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Status;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.client.fake.ForgetfulRelay;
@@ -204,6 +205,26 @@ class ConnectionsTest {
                 Reader reader = client.reader(FakeCluster.TOPIC, 0, FOLLOWING)) {
             assertEquals(0, producer.send(record("a")).get(60, TimeUnit.SECONDS).offset());
             assertEquals(1, reader.poll(Duration.ofSeconds(60)).size());
+        }
+    }
+
+    @Test
+    @DisplayName("return to the leader's own address after a failure, when its bootstrap address leads to another node")
+    void bootstrapAddressMoves() throws Exception {
+        cluster = new FakeCluster(2, 1);
+        cluster.metadataLeader = 2;
+        cluster.topicExists = false;
+        try (ForgetfulRelay balancer = new ForgetfulRelay(cluster.node(2).address())) {
+            client = QuorateClient.connect(balancer.address());
+            client.admin().describeCluster();
+            balancer.leadTo(cluster.node(1).address());
+            synchronized (cluster) {
+                cluster.node(2).refusals.add(Status.UNAVAILABLE.asRuntimeException());
+            }
+
+            assertEquals(
+                    FakeCluster.TOPIC,
+                    client.admin().createTopic(FakeCluster.TOPIC, 1, 1).name());
         }
     }
 

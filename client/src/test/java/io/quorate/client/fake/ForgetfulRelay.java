@@ -20,15 +20,23 @@ public final class ForgetfulRelay implements AutoCloseable {
     }
 
     private final ServerSocket server;
-    private final int nodePort;
     private final List<Socket> sockets = new ArrayList<>();
     private final List<Connection> connections = new ArrayList<>();
+    private int nodePort;
 
     /** @param nodeAddress host:port */
     public ForgetfulRelay(String nodeAddress) throws IOException {
-        nodePort = Integer.parseInt(nodeAddress.substring(nodeAddress.lastIndexOf(':') + 1));
+        leadTo(nodeAddress);
         server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         start(this::acceptAll);
+    }
+
+    /** Closes all connections. New ones go to this node, as they may behind a load balancer. */
+    public synchronized void leadTo(String nodeAddress) throws IOException {
+        nodePort = Integer.parseInt(nodeAddress.substring(nodeAddress.lastIndexOf(':') + 1));
+        for (Socket socket : sockets) {
+            socket.close();
+        }
     }
 
     public String address() {

@@ -462,6 +462,11 @@ public final class Cluster {
         long generation = failure.number("generation").orElse(0);
         int leaderId = (int) failure.number("leader_id").orElse(0);
         Optional<String> address = failure.text("leader_address");
+        if (failure.is("NOT_LEADER")) {
+            // The address of a load balancer may have led to the leader earlier. It must not stand in for it any
+            // longer.
+            aliases.remove(node.address(), leaderId);
+        }
         if (leaderId != 0 && address.isPresent()) {
             learnAddress(leaderId, address.get());
         }
