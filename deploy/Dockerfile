@@ -15,8 +15,11 @@ COPY cli/target/quorate /opt/quorate
 # An archive of classes fits only the Java that made it, so this image makes its own. On Java 25 it also runs a cluster
 # under load, for a cache with the compilers' profiles. 7400 is the only account that the node needs; it owns its data
 # and nothing else.
+#
+# That takes minutes. For a trial, --build-arg QUORATE_CDS=brief is quicker, but the nodes then take longer to warm up.
+ARG QUORATE_CDS=create
 RUN rm -f /opt/quorate/lib/*.jsa* /opt/quorate/lib/*.aot* \
- && QUORATE_CDS=create /opt/quorate/bin/quorate training \
+ && /opt/quorate/bin/quorate training \
  && mkdir -p /var/lib/quorate \
  && chown 7400:7400 /var/lib/quorate \
  && chmod 700 /var/lib/quorate

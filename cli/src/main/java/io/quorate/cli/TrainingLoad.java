@@ -28,7 +28,6 @@ import java.util.Map;
 final class TrainingLoad {
     private static final String TOPIC = "load";
     private static final String KAFKA_TOPIC = "kafka";
-    private static final int PARTITIONS = 100;
     private static final int KAFKA_ROUNDS = 60;
     private static final int KAFKA_TIMEOUT_MILLIS = 30_000;
     private static final short PRODUCE = 0;
@@ -36,11 +35,16 @@ final class TrainingLoad {
     /** Of both requests: the last one that names its topics. */
     private static final short VERSION = 12;
 
+    private final int partitions;
+    private final int divisor;
     private final Path directory;
     private final Path authorityFile;
     private final CertificateAuthority authority = CertificateAuthority.create("training");
 
-    TrainingLoad(Path directory) {
+    /** @param brief loads the same classes, but does not make their code hot */
+    TrainingLoad(Path directory, boolean brief) {
+        this.partitions = brief ? 3 : 100;
+        this.divisor = brief ? 50 : 1;
         this.directory = directory;
         this.authorityFile = directory.resolve("ca.crt");
         authority.own().write(authorityFile, directory.resolve("ca.key"));
@@ -59,32 +63,36 @@ final class TrainingLoad {
     }
 
     void run(String bootstrap, List<QuorateServer> servers) {
-        String bench = "bench " + TOPIC + " --warmup 0s ";
+        String bench = "bench " + TOPIC + " --warmup 0s";
         TrainingVerb.run(
                 Map.of(Bootstrap.ENVIRONMENT_KEY, bootstrap),
                 directory,
-                "topic create " + TOPIC + " --partitions " + PARTITIONS,
-                "topic create " + KAFKA_TOPIC + " --partitions " + PARTITIONS,
-                bench + "--keys --in-flight 50 --records 20000 --readers 1",
-                bench + "--records 100000",
-                bench + "--transaction 10 --records 500",
+                "topic create " + TOPIC + " --partitions " + partitions,
+                "topic create " + KAFKA_TOPIC + " --partitions " + partitions,
+                bench + " --keys --in-flight 50 --readers 1" + records(20_000),
+                bench + records(100_000),
+                bench + " --transaction 10" + records(500),
                 "read " + TOPIC + " --group training --from start");
         TrainingVerb.run(
                 Map.of(Bootstrap.ENVIRONMENT_KEY, bootstrap, "QUORATE_CA_FILE", authorityFile.toString()),
                 directory,
-                bench + "--keys --in-flight 200 --records 20000 --readers 1");
+                bench + " --keys --in-flight 200 --readers 1" + records(20_000));
         servers.forEach(server -> speakKafka(server.kafkaPort().orElseThrow()));
         // This offset is beyond the end if the nodes have refused all batches.
         TrainingVerb.run(Map.of(Bootstrap.ENVIRONMENT_KEY, bootstrap), directory, "read " + KAFKA_TOPIC + "/0@1");
     }
 
+    private String records(int count) {
+        return " --records " + count / divisor;
+    }
+
     /** Asks a node about all partitions. It refuses those that it does not lead, as it would after a failover. */
-    private static void speakKafka(int port) {
+    private void speakKafka(int port) {
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             socket.connect(new InetSocketAddress(InetAddress.getAllByName(LoopbackPorts.HOST)[0], port));
             socket.setSoTimeout(KAFKA_TIMEOUT_MILLIS);
             socket.setTcpNoDelay(true);
-            for (int round = 0; round < KAFKA_ROUNDS; round++) {
+            for (int round = 0; round < KAFKA_ROUNDS / divisor; round++) {
                 exchange(socket, produce());
                 exchange(socket, fetch(round));
             }
@@ -103,19 +111,19 @@ final class TrainingLoad {
     // The layouts are in Kafka's protocol guide. A length is one byte here, and counts from 1. A zero ends each
     // structure.
 
-    private static ByteBuffer produce() {
+    private ByteBuffer produce() {
         RecordBatchBuilder builder = RecordBatchBuilder.version2(0, BatchCompressor.NONE);
         builder.append(System.currentTimeMillis(), null, new byte[16]);
         byte[] batch = builder.build(0, 0, 0);
         ByteBuffer request = header(PRODUCE).put((byte) 0).putShort((short) -1).putInt(KAFKA_TIMEOUT_MILLIS);
         topic(request);
-        for (int partition = 0; partition < PARTITIONS; partition++) {
+        for (int partition = 0; partition < partitions; partition++) {
             request.putInt(partition).put((byte) (batch.length + 1)).put(batch).put((byte) 0);
         }
         return request.put(new byte[2]);
     }
 
-    private static ByteBuffer fetch(long offset) {
+    private ByteBuffer fetch(long offset) {
         // As a consumer, at once, at most 1 MiB, uncommitted, without a session.
         ByteBuffer request = header(FETCH)
                 .putInt(-1)
@@ -126,7 +134,7 @@ final class TrainingLoad {
                 .putInt(0)
                 .putInt(-1);
         topic(request);
-        for (int partition = 0; partition < PARTITIONS; partition++) {
+        for (int partition = 0; partition < partitions; partition++) {
             request.putInt(partition)
                     .putInt(-1)
                     .putLong(offset)
@@ -148,10 +156,10 @@ final class TrainingLoad {
                 .put((byte) 0);
     }
 
-    private static void topic(ByteBuffer request) {
+    private void topic(ByteBuffer request) {
         request.put((byte) 2)
                 .put((byte) (KAFKA_TOPIC.length() + 1))
                 .put(KAFKA_TOPIC.getBytes(UTF_8))
-                .put((byte) (PARTITIONS + 1));
+                .put((byte) (partitions + 1));
     }
 }

@@ -49,6 +49,9 @@ final class TrainingVerb extends Verb {
     @Option(names = "--load", description = "Also put the nodes under load, with TLS and Kafka's protocol too.")
     private boolean load;
 
+    @Option(names = "--brief", description = "As --load, but with few records and partitions.")
+    private boolean brief;
+
     TrainingVerb(CliContext context) {
         super(context);
     }
@@ -59,7 +62,8 @@ final class TrainingVerb extends Verb {
         Path directory = temporaryDirectory();
         try {
             List<Integer> ports = LoopbackPorts.check(Collections.nCopies(4 * NODES, 0));
-            Optional<TrainingLoad> heavy = load ? Optional.of(new TrainingLoad(directory)) : Optional.empty();
+            Optional<TrainingLoad> heavy =
+                    load || brief ? Optional.of(new TrainingLoad(directory, brief)) : Optional.empty();
             for (int node = 1; node <= NODES; node++) {
                 List<String> more =
                         heavy.isPresent() ? heavy.get().settings(node) : List.of("log.zero_ahead_bytes=64KiB");

@@ -36,7 +36,7 @@ class LauncherTest {
     private static final String STAND_IN = """
             #!/bin/sh
             for argument; do
-                case $argument in -XX:SharedArchiveFile=*.new | -XX:AOTCacheOutput=*) : >"${argument#*=}" ;; esac
+                case $argument in -XX:SharedArchiveFile=*.new | -XX:AOTCacheOutput=*) echo "$@" >"${argument#*=}" ;; esac
             done
             printf '%s\\n' "LC_ALL=${LC_ALL:-}" "$@"
             """;
@@ -445,6 +445,18 @@ class LauncherTest {
         assertEquals(List.of(archive, outdated), sharing(run(Map.of(), "server")), "a jar has changed");
         Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.2\"\n");
         assertEquals(List.of(outdated), sharing(run(Map.of(), "server")), "Java was updated");
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"create,--load", "brief,--brief"})
+    @DisplayName("on Java 25 trains the cache under the full load, unless it is told to be brief")
+    void training(String mode, String load) throws Exception {
+        Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
+
+        assertEquals(0, run(Map.of("QUORATE_CDS", mode), "training").exitCode());
+
+        String arguments = Files.readString(home.resolve("lib/quorate-java-25.0.1.aot"));
+        assertTrue(arguments.endsWith(" training " + load + "\n"), arguments);
     }
 
     private static List<String> sharing(Ran ran) {

@@ -16,9 +16,12 @@ import org.testcontainers.utility.DockerImageName;
 /**
  * The image under test. Unless {@code QUORATE_IMAGE} names one, it is built from deploy/Dockerfile and
  * cli/target/quorate. Its base is the first that exists of {@code QUORATE_BASE_IMAGE}, the image of deploy/base-image,
- * and the default of the Dockerfile.
+ * and the default of the Dockerfile. Its training is brief; the suite download tries an image with the full one.
  */
 public final class NodeImage {
+    /** The Dockerfile's argument {@code QUORATE_CDS}. Another build shares the layers only if it has the same. */
+    public static final String TRAINING = "brief";
+
     private static final String NAME = "quorate-under-test:latest";
     private static final String LOCAL_BASE = "quorate-base:local";
     private static final Path REPOSITORY = Path.of("..").toAbsolutePath().normalize();
@@ -38,6 +41,7 @@ public final class NodeImage {
             DockerEngine.giveUp("cli/target/quorate is not built: run the tests with .ci/suite containers");
         }
         List<String> command = new ArrayList<>(List.of("docker", "build", "-f", "deploy/Dockerfile", "-t", NAME, "."));
+        command.addAll(List.of("--build-arg", "QUORATE_CDS=" + TRAINING));
         baseImage().ifPresent(base -> command.addAll(List.of("--build-arg", "BASE_IMAGE=" + base)));
         try {
             Process docker = new ProcessBuilder(command)

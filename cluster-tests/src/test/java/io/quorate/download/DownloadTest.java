@@ -181,7 +181,8 @@ class DownloadTest {
     }
 
     @Test
-    @DisplayName("runs three nodes from its image with the compose file, which builds nothing")
+    @DisplayName(
+            "runs three nodes from its image with the compose file, which builds nothing, and with a fully trained cache")
     void compose() throws IOException {
         String text = Files.readString(directory.resolve("quorate-" + version + "/deploy/docker-compose.yml"));
         assertTrue(text.contains("image: " + image + "\n"), text);
@@ -210,6 +211,9 @@ class DownloadTest {
                     () -> shell(bootstrap + "quorate cluster status").exitCode() == 0);
 
             assertEquals("hello", run(bootstrap + WRITE_AND_READ));
+            assertTrue(run(compose + "exec -T n1 cat /proc/1/maps").contains(".aot\n"), "the node has no cache");
+            String history = run("docker history --no-trunc " + image);
+            assertTrue(history.contains("QUORATE_CDS=create") && !history.contains("QUORATE_CDS=brief"), history);
         } finally {
             run(compose + "down --timeout 0 --volumes");
         }

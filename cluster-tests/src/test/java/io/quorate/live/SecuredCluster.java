@@ -69,8 +69,9 @@ final class SecuredCluster implements AutoCloseable {
     String forTests(String file) {
         return file.replace("context: ..", "context: " + ROOT)
                 .replace("quorate:local", project)
-                // The default, unless the tests are told that the machine is slow.
-                .replace("&environment\n", "&environment\n  QUORATE_RAFT_TICK_MS: \"" + 20 * Await.PATIENCE + "\"\n")
+                .replace("    args:\n", "    args:\n      QUORATE_CDS: " + NodeImage.TRAINING + "\n")
+                // A busy machine must not cause an election, which the tests would take for a disturbance.
+                .replace("&environment\n", "&environment\n  QUORATE_RAFT_TICK_MS: \"" + 50 * Await.PATIENCE + "\"\n")
                 // The optimising compilers and the probes would take both processors. A test runs the probe itself.
                 .replace("&environment\n", "&environment\n  QUORATE_JAVA_OPTS: -XX:TieredStopAtLevel=1\n")
                 .replace("&node\n", "&node\n  healthcheck: {disable: true}\n")
@@ -136,8 +137,8 @@ final class SecuredCluster implements AutoCloseable {
                 "QUORATE_KAFKA_LISTENERS",
                 (key, inner) -> inner.replace("127.0.0.1:9092", here("127.0.0.1:1909" + (node + 4))));
         settings.put("QUORATE_DATA_DIR", LiveCluster.dataOf(directory, node).toString());
-        // A busy machine must not cause an election, which the tests would take for a disturbance.
-        settings.put("QUORATE_RAFT_TICK_MS", Integer.toString(50 * Await.PATIENCE));
+        // That is an argument of the image's build.
+        settings.remove("QUORATE_CDS");
         return settings;
     }
 

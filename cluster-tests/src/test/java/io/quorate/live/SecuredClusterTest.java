@@ -267,13 +267,15 @@ class SecuredClusterTest {
     @Test
     @Order(4)
     @DisplayName(
-            "runs as user 7400 on a read-only root, without capabilities, with native TLS and a health probe that passes")
+            "runs as user 7400 on a read-only root, without capabilities, with native TLS, Java's cache and a health probe that passes")
     void container() {
         assumeTrue(SecuredCluster.IN_CONTAINERS, "needs QUORATE_REQUIRE_DOCKER=1");
         String seen = cluster.run(
                 cluster.compose("exec -T n2 sh -ec 'quorate health; cat /proc/1/status /proc/1/mounts /proc/1/maps'"));
 
-        for (String expected : List.of("Uid:\\s+7400\\s", "CapBnd:\\s+0+\\s", " / \\S+ ro\\b", "tcnative")) {
+        // Java unmaps a cache that it cannot use.
+        for (String expected :
+                List.of("Uid:\\s+7400\\s", "CapBnd:\\s+0+\\s", " / \\S+ ro\\b", "tcnative", "\\.aot\n")) {
             assertTrue(Pattern.compile(expected).matcher(seen).find(), () -> expected + " is missing in\n" + seen);
         }
     }
