@@ -56,6 +56,11 @@ final class ContainerCluster implements AutoCloseable {
                         command.getHostConfig().withMemory(memoryBytes).withMemorySwap(memoryBytes)));
     }
 
+    /** Spares short stories the optimising compilers, which would take both processors. Call it before the start. */
+    void useOnlyFirstCompiler() {
+        nodes.forEach(node -> node.withEnv("QUORATE_JAVA_OPTS", "-XX:TieredStopAtLevel=1"));
+    }
+
     /** Returns when the image's HEALTHCHECK passes in every container. */
     void start() {
         Startables.deepStart(nodes).join();

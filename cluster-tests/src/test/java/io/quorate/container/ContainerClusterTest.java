@@ -48,6 +48,7 @@ class ContainerClusterTest {
             "fences a leader that lost its peers, goes on without it, takes it back, and loses and doubles nothing")
     void leaderLosesItsPeers() {
         try (ContainerCluster cluster = new ContainerCluster(image)) {
+            cluster.useOnlyFirstCompiler();
             cluster.start();
             try (QuorateClient client = QuorateClient.connect(cluster.bootstrapUri())) {
                 client.admin().createTopic(TOPIC, 1, 3);

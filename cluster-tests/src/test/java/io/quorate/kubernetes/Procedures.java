@@ -44,6 +44,9 @@ final class Procedures {
     /** Far above a hand-over on a busy machine, and below the 30 s of a cache of DNS. */
     private static final Duration PLANNED_PAUSE_LIMIT = Duration.ofSeconds(20);
 
+    /** With the usual ticks, which the benchmark keeps, five waiting nodes take half of a processor. */
+    private static final String TICKS = Pauses.BOUNDED ? "" : "raft: {tick_ms: 80, election_timeout_ticks: 10}, ";
+
     private static final String OUTER_HOSTS = "-h 'log." + Outside.DOMAIN + ",log-{id}." + Outside.DOMAIN + "'";
 
     private final Release release = new Release(Path.of(System.getenv("KUBERNETES")));
@@ -127,6 +130,7 @@ final class Procedures {
         release.set("cpu", "100m");
         // The optimising compilers of five nodes would take most of a small machine.
         release.set("javaOptions", "-XX:TieredStopAtLevel=1");
+        release.set("settings", "{" + TICKS + "}");
         release.set("userId", "assigned");
         release.set("podLogins", "true");
         release.helm("").refused("a LimitRange gives each container a limit of 50m");
@@ -245,7 +249,7 @@ final class Procedures {
         release.set("image", "test/image:2");
         assertTrue(
                 release.helm("--dry-run=server").succeeded().contains("log-check-settings"), "no Job tries the image");
-        release.set("settings", "{scrub: {interval_ms: 172800000}}");
+        release.set("settings", "{" + TICKS + "scrub: {interval_ms: 172800000}}");
         outside.awaitProgress();
 
         release.helm("--wait").succeeded();

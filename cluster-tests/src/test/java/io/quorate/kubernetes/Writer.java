@@ -15,6 +15,7 @@ import io.quorate.kafka.clients.NumberedTopic;
 import io.quorate.kafka.clients.Seen;
 import io.quorate.live.Await;
 import io.quorate.live.Pace;
+import io.quorate.live.Pauses;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,12 +26,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/** Appends a numbered record to each partition of a topic every 100 ms, until the JVM ends. Only the client retries. */
+/** Appends a numbered record to each partition of a topic several times a second, until the JVM ends. Only the client retries. */
 final class Writer {
     static final String TOPIC = "orders";
     static final int PARTITIONS = 6;
 
-    private static final int ROUNDS_PER_SECOND = 10;
+    /** The benchmark measures pauses, so it needs the finer steps. Ten rounds cost the nodes a third of a processor. */
+    private static final int ROUNDS_PER_SECOND = Pauses.BOUNDED ? 10 : 5;
 
     private final QuorateClient client;
     private final AtomicInteger sent = new AtomicInteger();

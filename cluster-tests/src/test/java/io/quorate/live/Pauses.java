@@ -11,7 +11,9 @@ import java.time.Duration;
  */
 public final class Pauses {
     private static final String PROPERTY = "pauses.bounded";
-    private static final boolean BOUNDED = Boolean.getBoolean(PROPERTY);
+
+    /** Whether this run is the benchmark. */
+    public static final boolean BOUNDED = Boolean.getBoolean(PROPERTY);
 
     /** Passes the choice on to another JVM. */
     public static final String JVM_OPTION = "-D" + PROPERTY + "=" + BOUNDED;
