@@ -5,6 +5,7 @@ import {after, before, describe} from 'node:test';
 import {startCluster} from '../../tools/cluster.js';
 import {assertAccessible, barriers, follow, heading, inBrowser, inSameConsole, loaded, press, see, table, valueOf} from './browser.js';
 import {createTopic, join, killAllBut, markup, postFrom, QUICK_START, serveSite} from './fixtures.js';
+import {trials, tryGuard} from './guard-trials.js';
 
 let cluster;
 let site;
@@ -579,6 +580,20 @@ describe('an answer that is lacking or late', () => {
     await see(page, 'There is no leader. The console keeps trying.');
     assert.equal(await table(page, 'Topics').count(), 0);
   });
+});
+
+describe('an action on several nodes that can destroy something has its guard', () => {
+  for (const [at, row] of trials({severalNodes: true}).entries()) {
+    (at === 0 ? inBrowser : inSameConsole)(`${row.guard}: ${row.trial}`, async page => {
+      const name = await tryGuard(cluster, page, row);
+
+      // A topic with one replica would not survive the kills below.
+      if (name) {
+        await cluster.call(`DELETE /v1/groups/${name}`);
+        await cluster.call(`DELETE /v1/topics/${name}`);
+      }
+    });
+  }
 });
 
 describe('another site', () => {
