@@ -36,12 +36,18 @@ import org.junit.jupiter.api.Timeout;
 @DisplayName("Without OpenTelemetry on the class path")
 @Timeout(300)
 class WithoutTracesTest {
+    /**
+     * The loader must live as long as this JVM. Java unloads a loader's native libraries with it, and Netty's library then
+     * unregisters its methods from the classes that the other tests use.
+     */
+    private static ClassLoader loader;
+
     @Test
     @DisplayName("a node and a client ask for none of its classes, and a node with an endpoint says what it lacks")
     void nothingIsLoaded() throws Exception {
         List<String> asked = new CopyOnWriteArrayList<>();
         // It stays open, because threads of the libraries may still load classes while they end.
-        ClassLoader loader = new URLClassLoader(classPath(), ClassLoader.getPlatformClassLoader()) {
+        loader = new URLClassLoader(classPath(), ClassLoader.getPlatformClassLoader()) {
             @Override
             protected Class<?> findClass(String name) throws ClassNotFoundException {
                 if (name.startsWith("io.opentelemetry.")) {
@@ -52,10 +58,10 @@ class WithoutTracesTest {
             }
         };
 
-        run(loader, AppendAndConsume.class);
+        run(AppendAndConsume.class);
         assertEquals(List.of(), asked);
 
-        RuntimeException refusal = assertThrows(RuntimeException.class, () -> run(loader, StartWithEndpoint.class));
+        RuntimeException refusal = assertThrows(RuntimeException.class, () -> run(StartWithEndpoint.class));
         assertTrue(refusal.getMessage().contains("needs opentelemetry-exporter-otlp"), refusal::toString);
     }
 
@@ -67,7 +73,7 @@ class WithoutTracesTest {
         return urls.toArray(URL[]::new);
     }
 
-    private static void run(ClassLoader loader, Class<?> program) throws Exception {
+    private static void run(Class<?> program) throws Exception {
         ClassLoader usual = Thread.currentThread().getContextClassLoader();
         Thread.currentThread().setContextClassLoader(loader);
         try {
