@@ -27,7 +27,7 @@ class PolledRecordsTest {
         return Stream.of(
                 list -> list.get(0),
                 list -> list.iterator().next(),
-                list -> list.stream().findFirst().orElseThrow(),
+                list -> list.stream().findFirst().ifPresent(record -> {}),
                 list -> list.subList(0, 1).forEach(record -> {}));
     }
 
