@@ -110,7 +110,7 @@ class ReleaseCommandTest {
     @Test
     @DisplayName("tries its own files, all mutants and fresh seeds before its directory appears")
     void demands() {
-        String duringChecks = "[ ! -e out ]; [ $1 != suite ] || [ -s \"${3#-Ddownload=}/SHA256SUMS\" ]";
+        String duringChecks = "[ ! -e out ]; [ $2 != download ] || [ -s \"${3#-Ddownload=}/SHA256SUMS\" ]";
 
         assertEquals(
                 directory + "/clone/out", releaseWith(duringChecks, "1.2.3 out").succeeded());
@@ -121,6 +121,7 @@ class ReleaseCommandTest {
                 List.of(
                         "suite download -Ddownload=.+",
                         ".* -pl simulator .*-Dtest=MutantTableTest#hunts -Dmutants=all -Dmutants.hunts=1 test",
+                        "suite guides -Dguides.launcher=true",
                         ".* -Dcluster.seed=\\d+.*",
                         ">> 19 >>",
                         ".* -pl simulator .*-Dtest=SoakTest#soaks -Dsoak.seeds=10000 -Dsoak.first=\\d+ test",
@@ -130,14 +131,15 @@ class ReleaseCommandTest {
         inClone("rm -r out").succeeded();
         releaseWith("", "1.2.3").succeeded();
         List<String> again = takeChecks();
-        assertNotEquals(checks.get(2), again.get(2));
-        assertNotEquals(checks.get(22), again.get(22));
+        assertNotEquals(checks.get(3), again.get(3));
+        assertNotEquals(checks.get(23), again.get(23));
     }
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             [[ $* != *-Ddownload=* ]]                  | failed: download
             [[ $* != *-Dmutants=* ]]                   | failed: mutants
+            [[ $* != *-Dguides.launcher=* ]]           | failed: guides
             [[ $* != *-Dcluster.seed=* ]]              | failed: seeds
             [[ $* != *-Dsoak.seeds=* ]]                | failed: soak queues
             rm -rf simulator/target/surefire-reports/* | failed: mutants soak queues
