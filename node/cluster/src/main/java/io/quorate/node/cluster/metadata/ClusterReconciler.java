@@ -153,7 +153,7 @@ final class ClusterReconciler {
     /** Records the addresses and zones from the statuses of the nodes, if they have changed. */
     private void register() {
         for (NodeId node : nodesOfMembers()) {
-            Optional<Change.RegisterNode> reported = peers.toldOfItself(node).map(this::storable);
+            Optional<Change.RegisterNode> reported = reportOf(node);
             NodeRecord known = registry.nodes().get(node);
             boolean news = reported.isPresent()
                     && (known == null
@@ -164,6 +164,11 @@ final class ClusterReconciler {
                 propose(reported.get());
             }
         }
+    }
+
+    /** Empty if the node has not reported its addresses since this node started. */
+    Optional<Change.RegisterNode> reportOf(NodeId node) {
+        return peers.toldOfItself(node).map(this::storable);
     }
 
     /** An older release would drop what it does not know, and its registry would differ from the others. */

@@ -279,11 +279,7 @@ final class OperatorChanges {
                 .filter(partition -> partition.memberOn(node.get()).isPresent())
                 .count();
         State next = state == State.ADDED ? State.REMOVED : State.LEAVING;
-        if (!registry.nodes().containsKey(node.get())) {
-            // The registry changes only nodes that it has. This founder has died before it could report.
-            proposer.accept(
-                    new Change.RegisterNode(node.get(), "", firstDisks.applyAsLong(node.get()), ""), outcome -> {});
-        }
+        registerFounders(node.get());
         aboutToLeave.add(node.get());
         propose(
                 new Change.ChangeNodeState(node.get(), next),
@@ -294,6 +290,21 @@ final class OperatorChanges {
                     aboutToLeave.remove(node.get());
                     request.answer().accept(result);
                 }));
+    }
+
+    /**
+     * The registry counts and changes only the nodes that it has. A founder votes before it reports, and may die in
+     * between. One that this node has never met stays out unless it leaves, so that its first disk may still come.
+     */
+    private void registerFounders(NodeId leaving) {
+        for (NodeId node : reconciler.nodesOfMembers()) {
+            Change.RegisterNode founder = reconciler
+                    .reportOf(node)
+                    .orElseGet(() -> new Change.RegisterNode(node, "", firstDisks.applyAsLong(node), ""));
+            if (!registry.nodes().containsKey(node) && (founder.incarnation() != 0 || node.equals(leaving))) {
+                proposer.accept(founder, outcome -> {});
+            }
+        }
     }
 
     private void drain(ClusterChange.DrainNode drain, Request request) {

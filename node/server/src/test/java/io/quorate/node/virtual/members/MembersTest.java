@@ -447,19 +447,24 @@ class MembersTest {
         append(cluster, partition, 1);
     }
 
-    @ParameterizedTest(name = "node {0}")
-    @ValueSource(ints = {1, 2, 3})
-    @DisplayName("a founder that dies before the registry has recorded it can be replaced")
-    void unregisteredFounder(int dead) {
-        VirtualCluster cluster = new VirtualCluster(3);
+    private static VirtualCluster startedWithUnregistered(int size, int founder) {
+        VirtualCluster cluster = new VirtualCluster(size);
         // Only the status of an admitted node gets it registered.
         cluster.network()
-                .drop((from, message) -> from.value() == dead
+                .drop((from, message) -> from.value() == founder
                         && message instanceof PeerMessage.Status status
                         && status.admission().isPresent());
         cluster.all().forEach(VirtualNode::start);
         cluster.await(
-                "the others to serve", () -> cluster.node(dead % 3 + 1).api().isReady());
+                "the others to serve", () -> cluster.node(founder % 3 + 1).api().isReady());
+        return cluster;
+    }
+
+    @ParameterizedTest(name = "node {0}")
+    @ValueSource(ints = {1, 2, 3})
+    @DisplayName("a founder that dies before the registry has recorded it can be replaced")
+    void unregisteredFounder(int dead) {
+        VirtualCluster cluster = startedWithUnregistered(3, dead);
         cluster.node(dead).kill();
         cluster.create("t", 1, 3, 0).value();
         cluster.join(4);
@@ -469,6 +474,23 @@ class MembersTest {
         cluster.await("the founder to be gone", () -> standing(cluster, dead) == ClusterView.Standing.REMOVED);
         assertEquals(
                 IntStream.rangeClosed(1, 4).filter(node -> node != dead).boxed().toList(), metadataVoters(cluster));
+        append(cluster, T0, 1);
+    }
+
+    @ParameterizedTest(name = "{0} replicas")
+    @ValueSource(ints = {1, 3})
+    @DisplayName("a founder that the registry has not recorded yet counts among the nodes that a removal leaves")
+    void unregisteredFounderStays(int replicas) {
+        VirtualCluster cluster = startedWithUnregistered(replicas + 2, 1);
+
+        cluster.change(new ClusterChange.RemoveNode(2)).value();
+        cluster.create("t", 1, replicas, 0).value();
+        cluster.change(new ClusterChange.RemoveNode(3)).value();
+
+        cluster.network().drop((from, message) -> false);
+        cluster.await("both to be gone", () -> IntStream.of(2, 3)
+                .allMatch(node -> standing(cluster, node) == ClusterView.Standing.REMOVED));
+        cluster.awaitRegistered();
         append(cluster, T0, 1);
     }
 
