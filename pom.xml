@@ -58,10 +58,10 @@
     <quorate.test-heap>-Xms768m -Xmx768m</quorate.test-heap>
     <!-- These take the least processor time. Only Linux knows the option for large pages. -->
     <quorate.test-collector>-XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:-PrintWarnings -XX:+UseTransparentHugePages</quorate.test-collector>
-    <!-- Most tests end before the optimising compiler pays off, and it takes a processor from them. .mvn/jvm.config switches it
-         off for Maven, too, and gives Maven the same collector. Without the second option, the code cache would shrink. -->
+    <!-- Most tests end before the optimising compiler pays off, and it takes a processor from them. Without the second
+         option, the code cache would shrink. -->
     <quorate.test-compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</quorate.test-compiler>
-    <!-- Tests that compute for a minute gain from it, if it inlines little. -->
+    <!-- Tests that compute for a minute gain from it, if it inlines little. So does javac, which gets the same options from .mvn/jvm.config. -->
     <quorate.optimising-compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6</quorate.optimising-compiler>
 
     <!-- Replaced by -Dquick. -->

@@ -26,6 +26,8 @@
   <properties>
     <!-- Published because the test kit needs them, but their classes are no API. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
+    <!-- Each of these modules waits for the one before it, so its tests can use both processors. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencyManagement>

@@ -11,8 +11,6 @@
   <description>One server: threads, sockets, metrics, and the wiring of the other modules of a node.</description>
 
   <properties>
-    <!-- No other module is being built by now, so the tests can use both processors. -->
-    <forkCount>2</forkCount>
     <quorate.side-by-side>false</quorate.side-by-side>
   </properties>
 
