@@ -292,17 +292,23 @@ public final class LiveCluster implements AutoCloseable {
             cluster.node(i + 1).httpPort = http ? ports.get(2 * size + i) : 0;
         }
         OPEN.add(cluster);
-        cluster.nodes.forEach(Node::start);
-        try (QuorateClient client = cluster.connect(Duration.ofSeconds(2))) {
-            Await.until("all nodes see each other and the registry has a leader", START_LIMIT, () -> {
-                var seen = client.admin().describeCluster();
-                return seen.metadata().leaderId() != 0 && seen.nodes().stream().allMatch(node -> node.up());
-            });
-        } catch (AssertionError failure) {
+        try {
+            cluster.nodes.forEach(Node::start);
+            cluster.awaitStart();
+        } catch (RuntimeException | Error failure) {
             cluster.close();
             throw failure;
         }
         return cluster;
+    }
+
+    private void awaitStart() {
+        try (QuorateClient client = connect(Duration.ofSeconds(2))) {
+            Await.until("all nodes see each other and the registry has a leader", START_LIMIT, () -> {
+                var seen = client.admin().describeCluster();
+                return seen.metadata().leaderId() != 0 && seen.nodes().stream().allMatch(node -> node.up());
+            });
+        }
     }
 
     /** Prepares a node that will join the cluster, without starting it. */
