@@ -45,6 +45,7 @@ class AppendMemoryTest {
     @AfterAll
     static void stop() {
         server.close();
+        server = null;
     }
 
     /** Pipes the rows into a process. It reads all of them twice, and appends the last one, so the node has little to do. */
@@ -54,6 +55,7 @@ class AppendMemoryTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx48m",
                         "-XX:+UseSerialGC",
+                        "-XX:TieredStopAtLevel=1",
                         "-XX:+ExitOnOutOfMemoryError",
                         "-Djava.io.tmpdir=" + directory,
                         "-cp",

@@ -11,7 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,10 +35,11 @@ class CompletionTest {
             """;
 
     @TempDir
-    Path directory;
+    static Path directory;
 
-    @BeforeEach
-    void install() throws IOException {
+    /** Once for all tests, because each script takes the whole tree of commands to print. */
+    @BeforeAll
+    static void install() throws IOException {
         Path command = Files.writeString(
                 Files.createDirectory(directory.resolve("bin")).resolve("quorate"), STAND_IN);
         Files.setPosixFilePermissions(command, PosixFilePermissions.fromString("rwxr-xr-x"));

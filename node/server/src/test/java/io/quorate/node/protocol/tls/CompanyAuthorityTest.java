@@ -22,6 +22,8 @@ import io.quorate.node.testing.Openssl;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.tls.Pem;
 import io.quorate.wire.tls.TlsFileException;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -29,6 +31,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -49,6 +52,9 @@ class CompanyAuthorityTest {
     private static final String EXPIRED = "-days 0";
 
     @TempDir
+    static Path originals;
+
+    @TempDir
     Path directory;
 
     private Openssl openssl;
@@ -56,11 +62,20 @@ class CompanyAuthorityTest {
     private Path own;
     private boolean strict;
 
+    @BeforeAll
+    static void issue() {
+        Openssl issuer = new Openssl(originals);
+        issuer.issue("root", "root", AUTHORITY);
+        issuer.issueWith("-days 50", "node", "root", NODE);
+    }
+
+    /** Many tests issue these certificates anew, so each gets its own copies. */
     @BeforeEach
-    void issue() {
+    void copy() throws IOException {
+        for (String file : List.of("root.crt", "root.key", "node.crt", "node.key")) {
+            Files.copy(originals.resolve(file), directory.resolve(file));
+        }
         openssl = new Openssl(directory);
-        openssl.issue("root", "root", AUTHORITY);
-        openssl.issueWith("-days 50", "node", "root", NODE);
         authorities = openssl.bundle("authorities", "root");
         own = openssl.bundle("own", "node");
     }
