@@ -40,6 +40,7 @@ class CompactedTopicVerbsTest {
     @AfterAll
     static void stop() {
         server.close();
+        server = null;
     }
 
     private static Ran attempt(String input, String command) {

@@ -42,6 +42,7 @@ class ControlCharactersTest {
     @AfterAll
     static void stop() {
         server.close();
+        server = null;
     }
 
     private static CliUnderTest cli() {

@@ -58,6 +58,7 @@ class DeadLettersVerbsTest {
     static void stopNode() {
         client.close();
         server.close();
+        server = null;
     }
 
     private static Ran run(String line) {

@@ -57,6 +57,7 @@ class GetVerbTest {
     @AfterAll
     static void stop() {
         server.close();
+        server = null;
     }
 
     private static CliUnderTest cli() {

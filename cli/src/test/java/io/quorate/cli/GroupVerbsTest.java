@@ -54,6 +54,7 @@ class GroupVerbsTest {
     static void stopNode() {
         client.close();
         server.close();
+        server = null;
     }
 
     private static CliUnderTest cli() {

@@ -97,6 +97,7 @@ class GuardsTest {
     static void stopNodes() {
         client.close();
         servers.forEach(QuorateServer::close);
+        servers.clear();
     }
 
     static Stream<Row> price() {

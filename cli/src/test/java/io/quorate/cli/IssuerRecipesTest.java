@@ -211,6 +211,7 @@ class IssuerRecipesTest {
     @AfterAll
     static void stop() throws IOException {
         node.close();
+        node = null;
         SERVERS.values().forEach(TestIssuerServer::close);
         try (Stream<Path> files = Files.walk(directory.resolve("node-1"))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {

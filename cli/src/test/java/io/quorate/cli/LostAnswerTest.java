@@ -71,6 +71,7 @@ class LostAnswerTest {
         direct.close();
         relay.close();
         server.close();
+        server = null;
     }
 
     private static Path file(String name) {

@@ -19,7 +19,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 
-/** Starts a cluster of one node in this process, on free ports. */
+/**
+ * Starts a cluster of one node in this process, on free ports. A stopped server keeps 16 MiB or more outside the heap until it is
+ * collected, so a test that has it in a static field clears that field.
+ */
 final class OneNode {
     private OneNode() {}
 

@@ -45,6 +45,7 @@ class QueueWorkVerbTest {
     @AfterAll
     static void stopNode() {
         server.close();
+        server = null;
     }
 
     @Test

@@ -107,6 +107,7 @@ class ReadSelectionTest {
     static void stop() {
         client.close();
         server.close();
+        server = null;
     }
 
     private static LogRecord record(String key, int value) {

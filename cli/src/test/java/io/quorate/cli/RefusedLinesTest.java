@@ -51,6 +51,7 @@ class RefusedLinesTest {
     @AfterAll
     static void stop() {
         server.close();
+        server = null;
     }
 
     private static CliUnderTest cli() {

@@ -92,6 +92,7 @@ class SchemaVerbsTest {
     @AfterAll
     static void stop() {
         server.close();
+        server = null;
         registry.close();
     }
 

@@ -88,6 +88,7 @@ class SecurityVerbsTest {
     static void stop() {
         corp.close();
         server.close();
+        server = null;
     }
 
     private static Ran run(String line) {

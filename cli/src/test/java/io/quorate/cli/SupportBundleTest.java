@@ -167,6 +167,7 @@ class SupportBundleTest {
     @AfterAll
     static void stop() {
         nodes.forEach(QuorateServer::close);
+        nodes.clear();
     }
 
     private static String address(int port) {

@@ -59,6 +59,7 @@ class TransactionVerbsTest {
     static void stopNode() {
         client.close();
         server.close();
+        server = null;
     }
 
     private static CliUnderTest cli() {

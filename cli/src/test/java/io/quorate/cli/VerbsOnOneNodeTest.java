@@ -42,6 +42,7 @@ class VerbsOnOneNodeTest {
     @AfterAll
     static void stopNode() {
         server.close();
+        server = null;
     }
 
     private static CliUnderTest cli() {

@@ -68,6 +68,7 @@ class WritingVerbsTest {
     @AfterAll
     static void stopNode() {
         server.close();
+        server = null;
     }
 
     private static CliUnderTest cli() {

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -25,9 +26,10 @@ public final class NodeInThisJvm {
     private static final Level USUAL_LEVEL = NODES.getLevel();
 
     private final FileAppender<ILoggingEvent> log;
-    private final NodeRun run;
     private volatile boolean hasFailed;
-    private boolean hasEnded;
+
+    /** Null after the end. A static field may keep this object, and a server has 16 MiB or more outside the heap. */
+    private NodeRun run;
 
     /** The log gets the lines of the threads that have this node's id. So only one such cluster may run at a time. */
     public NodeInThisJvm(Map<String, String> environment, Path logFile) {
@@ -72,7 +74,7 @@ public final class NodeInThisJvm {
     }
 
     public boolean isAlive() {
-        return !hasEnded && !hasFailed;
+        return run != null && !hasFailed;
     }
 
     public boolean isReady() {
@@ -84,18 +86,19 @@ public final class NodeInThisJvm {
         if (isAlive()) {
             run.pause();
         }
-        end(run::kill);
+        end(NodeRun::kill);
     }
 
     /** Like SIGTERM, but it returns when the node has ended. */
     public void stop() {
-        end(run::stop);
+        end(NodeRun::stop);
     }
 
-    private void end(Runnable ending) {
-        if (!hasEnded) {
-            hasEnded = true;
-            ending.run();
+    private void end(Consumer<NodeRun> ending) {
+        NodeRun last = run;
+        if (last != null) {
+            run = null;
+            ending.accept(last);
             closeLog();
         }
     }
