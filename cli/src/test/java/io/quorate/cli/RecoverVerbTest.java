@@ -85,6 +85,8 @@ class RecoverVerbTest {
         assertSays(4, "not a node's data directory", cli.run("recover", "inspect", "node/groups/0"));
         assertSays(5, "has no report", cli.run("recover", "plan", "notes"));
         assertSays(1, "missing", cli.run("recover", "plan", "missing"));
+        assertSays(
+                2, "both name a/0", cli.run("recover", "plan", "--keep-intact=a/0", "--keep-longer=b/1,a/0", "notes"));
         assertSays(2, "with commas", cli.run("recover", "plan", "--gone", "2", "3", "notes"));
         assertSays(2, "with commas", cli.run("recover", "plan", "--gone", "2,", "3", "notes"));
         assertSays(5, "no recovery is unfinished", cli.run("recover", "apply", "node"));

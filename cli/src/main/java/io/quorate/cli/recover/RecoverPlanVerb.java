@@ -12,6 +12,9 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -25,7 +28,8 @@ import picocli.CommandLine.Parameters;
             "Each node must have a report or be named in --gone. A file may have 256 MiB, so in a large cluster give each"
                     + " report its own.",
             "A log that may lack records from an offset has all acknowledged ones before it. It keeps its later records"
-                    + " too, though some of them may never have been acknowledged. Beside an intact log, a damaged one counts only up to its damage.",
+                    + " too, though some of them may never have been acknowledged.",
+            "If a partition has an intact log and a longer one that is damaged, you must choose one.",
             "There is no plan unless a survivor has an intact registry. Restore a backup then, or save the records with"
                     + " quorate log dump."
         })
@@ -40,14 +44,39 @@ final class RecoverPlanVerb extends RecoveryStep {
             description = "The nodes whose disks are lost for good, such as 2,3.")
     private List<Integer> gone = new ArrayList<>();
 
+    @Option(
+            names = "--keep-intact",
+            paramLabel = "TOPIC/PARTITION",
+            split = ",",
+            description = "Keep the intact log of these partitions, and give up the later records of the damaged one.")
+    private List<String> keepIntact = new ArrayList<>();
+
+    @Option(
+            names = "--keep-longer",
+            paramLabel = "TOPIC/PARTITION",
+            split = ",",
+            description = "Keep the longer log of these partitions, and give up its damaged records.")
+    private List<String> keepLonger = new ArrayList<>();
+
     RecoverPlanVerb(CliContext context) {
         super(context);
     }
 
     @Override
     void run() throws IOException {
+        Map<String, Recovery.Keep> choices = new TreeMap<>();
+        keepIntact.forEach(partition -> choices.put(partition, Recovery.Keep.INTACT));
+        for (String partition : keepLonger) {
+            if (choices.put(partition, Recovery.Keep.LONGER) == Recovery.Keep.INTACT) {
+                throw CliException.usage("--keep-intact and --keep-longer both name " + partition, "choose one");
+            }
+        }
         Plan plan = Recovery.plan(
-                readReports(), new TreeSet<>(gone), new SecureRandom().nextLong(), System.currentTimeMillis());
+                readReports(),
+                new TreeSet<>(gone),
+                partition -> Optional.ofNullable(choices.get(partition)),
+                new SecureRandom().nextLong(),
+                System.currentTimeMillis());
         print(plan.describe(), plan.line());
     }
 

@@ -12,6 +12,7 @@ import io.quorate.node.cluster.recovery.LostJournal;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.cluster.recovery.Reports;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
@@ -350,18 +351,27 @@ final class OfflineCommands {
         }
     }
 
+    private Plan plan(String reports, Set<Integer> gone) {
+        return Recovery.plan(
+                new Reports().add(reports),
+                gone,
+                partition -> Optional.of(Recovery.Keep.INTACT),
+                cluster.prng.nextLong(),
+                cluster.wallMillis());
+    }
+
     /** The operator learns from the refusal which nodes the survivors know. */
     private Plan plan(String reports) {
         Set<Integer> gone = new TreeSet<>();
         try {
-            return Recovery.plan(reports, gone, cluster.prng.nextLong(), cluster.wallMillis());
+            return plan(reports, gone);
         } catch (RecoveryRefusedException refused) {
             Matcher unnamed = UNNAMED.matcher(String.valueOf(refused.getMessage()));
             if (!unnamed.find()) {
                 throw refused;
             }
             Arrays.stream(unnamed.group(1).split(", ")).map(Integer::valueOf).forEach(gone::add);
-            return Recovery.plan(reports, gone, cluster.prng.nextLong(), cluster.wallMillis());
+            return plan(reports, gone);
         }
     }
 }

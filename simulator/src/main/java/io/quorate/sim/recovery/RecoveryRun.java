@@ -11,6 +11,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.cluster.recovery.Reports;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
@@ -211,7 +212,12 @@ public final class RecoveryRun {
                         .line())
                 .collect(Collectors.joining("\n"));
         Set<Integer> ids = gone.stream().map(UncheckedNode::id).collect(Collectors.toCollection(TreeSet::new));
-        return Recovery.plan(reports, ids, prng.nextLong(), cluster.wallMillis());
+        return Recovery.plan(
+                new Reports().add(reports),
+                ids,
+                partition -> Optional.of(Recovery.Keep.INTACT),
+                prng.nextLong(),
+                cluster.wallMillis());
     }
 
     private void apply(Plan plan, UncheckedNode node) {

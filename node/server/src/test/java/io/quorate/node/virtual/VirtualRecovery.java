@@ -4,6 +4,7 @@ package io.quorate.node.virtual;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.cluster.recovery.Reports;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -45,8 +46,12 @@ public final class VirtualRecovery {
         cluster.run(3_000);
     }
 
-    /** Names all other nodes as gone. */
+    /** Names all other nodes as gone, and prefers intact logs. */
     public Plan planFrom(int... survivors) {
+        return planFrom(Optional.of(Recovery.Keep.INTACT), survivors);
+    }
+
+    public Plan planFrom(Optional<Recovery.Keep> choice, int... survivors) {
         Set<Integer> gone = new TreeSet<>();
         cluster.all().forEach(node -> gone.add(node.id().value()));
         IntStream.of(survivors).forEach(gone::remove);
@@ -55,7 +60,8 @@ public final class VirtualRecovery {
                         .orElseThrow()
                         .line())
                 .collect(Collectors.joining("\n"));
-        return Recovery.plan(reports, gone, ++plans << 1, cluster.currentTimeMillis());
+        return Recovery.plan(
+                new Reports().add(reports), gone, partition -> choice, ++plans << 1, cluster.currentTimeMillis());
     }
 
     public void apply(Plan plan, int node) {

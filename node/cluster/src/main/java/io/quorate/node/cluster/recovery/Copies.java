@@ -110,6 +110,28 @@ final class Copies {
         return (areCounted ? keepingMost(damagedAhead) : damagedAhead.stream().max(NEWER)).or(() -> intact);
     }
 
+    /**
+     * A damaged log that goes on behind the best one, if that is intact and may lack committed entries. Each of the two
+     * has entries that the other lacks.
+     */
+    Optional<Copy> longerButDamaged() {
+        if (isComplete()) {
+            return Optional.empty();
+        }
+        return best().filter(Copy::isIntact).flatMap(intact -> all.stream()
+                .filter(copy -> !copy.isIntact() && endsBehind(copy.log(), intact.log()))
+                .max(KEEPS_MORE));
+    }
+
+    /** Raft's order. The end of a log with a damaged base has no term, so the latest term that it has seen stands in. */
+    static boolean endsBehind(SurveyedLogOrBuilder damaged, SurveyedLogOrBuilder intact) {
+        boolean isLonger = damaged.getEndIndex() > intact.getLastIndex();
+        if (damaged.getEndTerm() == 0) {
+            return isLonger && damaged.getTerm() >= lastTermOf(intact);
+        }
+        return damaged.getEndTerm() == lastTermOf(intact) ? isLonger : damaged.getEndTerm() > lastTermOf(intact);
+    }
+
     /** One entry of a later term behind the damage must not cost all the damaged ones, if another log has them. */
     private static Optional<Copy> keepingMost(List<Copy> damaged) {
         return damaged.stream().max(KEEPS_MORE).map(newest -> damaged.stream()
@@ -130,8 +152,8 @@ final class Copies {
      * ends in the same term is a part of the best one. Any other survivor counts only if it has seen no later term: a
      * later leader may have committed older entries in place of those of the best log (paper, figure 8).
      */
-    long committedOffset() {
-        long lastTerm = best().map(copy -> copy.log().getLastTerm()).orElse(0L);
+    long committedOffset(Copy best) {
+        long lastTerm = best.log().getLastTerm();
         return all.stream()
                 .filter(copy ->
                         copy.log().getLastTerm() == lastTerm || copy.log().getTerm() <= lastTerm)

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -33,17 +34,22 @@ import java.util.stream.Stream;
  */
 final class Planner {
     private final Reports reports;
+    private final Function<String, Optional<Recovery.Keep>> choices;
     private final Survivors survivors;
     private final Copies registryCopies;
     private final NodeId registrySource;
     private final SurveyedRegistry registry;
     private final SortedMap<Long, PlannedGroup> groups = new TreeMap<>();
 
+    /** A sentence for each partition that still needs the operator's choice. */
+    private final List<String> undecided = new ArrayList<>();
+
     /** The number of partitions so far of which no node has survived. */
     private int homeless;
 
     /** @throws RecoveryRefusedException if no plan can be made from the reports */
-    Planner(Reports reports) {
+    Planner(Reports reports, Function<String, Optional<Recovery.Keep>> choices) {
+        this.choices = choices;
         this.reports = reports;
         survivors = new Survivors(reports.all());
         List<Integer> founders = reports.all().stream()
@@ -78,17 +84,25 @@ final class Planner {
                 .setHasUsers(registry.getHasUsers())
                 .addAllSupersededBy(survivors.supersededBy())
                 .addAllNodesWithSetAside(survivors.withLogsSetAside())
-                .addGroups(keepingBest(registryCopies)
+                .addGroups(keeping(registryCopies.best())
                         .setVerdict(registryCopies.isComplete() ? Verdict.VERDICT_COMPLETE : Verdict.VERDICT_MAY_LACK)
                         .setSourceNodeId(registrySource.value())
                         .setTenure(nextAdmission(registrySource.value())));
         registry.getPartitionsList().forEach(partition -> plan.addGroups(decide(partition)));
+        if (!undecided.isEmpty()) {
+            throw new RecoveryRefusedException(
+                    "a plan keeps one log of each partition, and either choice can lose acknowledged records: "
+                            + String.join("; ", undecided),
+                    "name each of these partitions in --keep-intact, which gives up the later entries, or in"
+                            + " --keep-longer, which gives up the damaged ones; the other log is kept in set-aside");
+        }
         plan.getGroupsList().forEach(group -> groups.put(group.getGroupId(), group));
         survivors.reports().forEach((node, report) -> plan.addSurvivorsBuilder()
                 .setNode(member(node.value(), report.getNode().getDiskId()))
                 .setDigest(reports.digestOf(node))
                 .addAllSetAside(report.getLogsList().stream()
                         .map(SurveyedLog::getGroupId)
+                        .distinct()
                         .filter(groupId -> !isKept(groupId, node))
                         .toList()));
         // No disk has the id of the life. So a node that is gone can come back only by a readmission.
@@ -157,16 +171,16 @@ final class Planner {
 
     private PlannedGroup decide(SurveyedPartition partition) {
         Copies copies = Copies.of(survivors.copiesOf(partition.getGroupId()), partition.getFoundersList());
-        PlannedGroup.Builder group = keepingBest(copies)
+        Optional<Copies.Copy> best = choose(copies, partition.getTopic() + "/" + partition.getPartition());
+        PlannedGroup.Builder group = keeping(best)
                 .setGroupId(partition.getGroupId())
                 .setTopic(partition.getTopic())
                 .setPartition(partition.getPartition());
-        Optional<Copies.Copy> best = copies.best();
         if (copies.isComplete()) {
             group.setVerdict(Verdict.VERDICT_COMPLETE).setSafeOffset(group.getNextOffset());
         } else if (best.isPresent()) {
             // The other life may have committed other records.
-            long committed = survivors.knowOfAnotherLife() ? 0 : copies.committedOffset();
+            long committed = survivors.knowOfAnotherLife() ? 0 : copies.committedOffset(best.get());
             group.setVerdict(Verdict.VERDICT_MAY_LACK).setSafeOffset(Math.min(committed, group.getNextOffset()));
         } else {
             group.setVerdict(Verdict.VERDICT_NO_COPY);
@@ -184,29 +198,60 @@ final class Planner {
         return group.build();
     }
 
-    private static PlannedGroup.Builder keepingBest(Copies copies) {
+    /** The reports cannot tell whether the damaged entries or the later ones are worth more. */
+    private Optional<Copies.Copy> choose(Copies copies, String name) {
+        Optional<Copies.Copy> best = copies.best();
+        Optional<Copies.Copy> longer = copies.longerButDamaged();
+        if (longer.isEmpty()) {
+            return best;
+        }
+        Optional<Recovery.Keep> choice = choices.apply(name);
+        if (choice.isEmpty()) {
+            undecided.add(describeChoice(name, best.orElseThrow(), longer.get()));
+        }
+        return choice.equals(Optional.of(Recovery.Keep.LONGER)) ? longer : best;
+    }
+
+    private static String describeChoice(String name, Copies.Copy intact, Copies.Copy longer) {
+        SurveyedLog log = longer.log();
+        long more = log.getEndIndex() - intact.log().getLastIndex();
+        return name + " is intact on node " + intact.node().value() + " but ends before offset "
+                + intact.log().getNextOffset() + ", and on node "
+                + longer.node().value() + " it has "
+                + (more > 0 ? entries(more) + " more" : "entries of a later leader") + " but "
+                + (log.getDamagedEntries() > 0 ? "has lost " + entries(log.getDamagedEntries()) : "is damaged")
+                + " from offset " + log.getNextOffset();
+    }
+
+    private static String entries(long count) {
+        return count + (count == 1 ? " entry" : " entries");
+    }
+
+    private static PlannedGroup.Builder keeping(Optional<Copies.Copy> best) {
         PlannedGroup.Builder group = PlannedGroup.newBuilder();
-        copies.best().ifPresent(copy -> group.setLastTerm(copy.log().getLastTerm())
+        best.ifPresent(copy -> group.setLastTerm(copy.log().getLastTerm())
                 .setLastIndex(copy.log().getLastIndex())
                 .setEndTerm(copy.log().getEndTerm())
                 .setEndIndex(copy.log().getEndIndex())
                 .setNextOffset(copy.log().getNextOffset())
                 .setSetAsideNumber(copy.log().getSetAsideNumber())
                 .setDamaged(!copy.isIntact()));
-        copies.best()
-                .filter(copy -> copy.log().hasDamagedEntries())
+        best.filter(copy -> copy.log().hasDamagedEntries())
                 .ifPresent(copy -> group.setDamagedEntries(copy.log().getDamagedEntries()));
         return group;
     }
 
-    /** The best log need not have the records behind the damage of another one, nor those of another life. */
+    /** Another log may have more if it is damaged, reaches into the damage of the best one, or is from another life. */
     private Set<Integer> withMoreSetAside(long groupId, Optional<Copies.Copy> best) {
         Set<Integer> nodes = new TreeSet<>(survivors.withLogSetAside(groupId));
         best.filter(copy -> copy.log().getSetAsideNumber() != 0)
                 .ifPresent(copy -> nodes.remove(copy.node().value()));
         survivors.copiesOf(groupId).stream()
                 .filter(copy -> !best.equals(Optional.of(copy)))
-                .filter(copy -> !copy.isIntact() || survivors.knowOfAnotherLife())
+                .filter(copy -> !copy.isIntact()
+                        || survivors.knowOfAnotherLife()
+                        || best.filter(kept -> Copies.NEWER.compare(copy, kept) > 0)
+                                .isPresent())
                 .forEach(copy -> nodes.add(copy.node().value()));
         return nodes;
     }

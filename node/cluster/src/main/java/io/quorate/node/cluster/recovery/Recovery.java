@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.recovery;
 
 import io.quorate.internal.v1.RecoveryPlan;
+import io.quorate.internal.v1.SurveyedLog;
 import io.quorate.internal.v1.SurvivorReport;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * Lets a cluster go on without a majority, at an operator's word. It works on stopped nodes, because a node that
@@ -32,6 +34,12 @@ public final class Recovery {
      */
     public record Report(List<String> summary, String line) {}
 
+    /** The operator's choice between a partition's intact log and a longer one that is damaged. */
+    public enum Keep {
+        INTACT,
+        LONGER
+    }
+
     /** Reads every log of a survivor, and changes nothing. Returns empty if the path is no data directory. */
     public static Optional<Report> inspect(Disk disk, Path directory) {
         return StoppedNode.open(disk, directory).map(opened -> {
@@ -48,8 +56,11 @@ public final class Recovery {
         lines.add("node " + report.getNode().getNodeId() + " of cluster '" + report.getClusterId() + "': "
                 + (report.hasRegistry() ? "the registry" : "no usable registry") + ", and the logs of "
                 + report.getLogsList().stream()
-                        .filter(log -> log.getGroupId() != Survey.REGISTRY)
-                        .count() + " partitions");
+                        .mapToLong(SurveyedLog::getGroupId)
+                        .filter(groupId -> groupId != Survey.REGISTRY)
+                        .distinct()
+                        .count()
+                + " partitions");
         report.getLogsList().stream()
                 .filter(log -> !log.getDamage().isEmpty())
                 .forEach(log -> lines.add("group " + log.getGroupId() + " is damaged: " + log.getDamage()));
@@ -67,12 +78,17 @@ public final class Recovery {
      * @param random any number; it tells this recovery from all others
      */
     public static Plan plan(String reports, Set<Integer> gone, long random, long nowMillis) {
-        return plan(new Reports().add(reports), gone, random, nowMillis);
+        return plan(new Reports().add(reports), gone, partition -> Optional.empty(), random, nowMillis);
     }
 
-    /** The same for at least one report that is read already. */
-    public static Plan plan(Reports reports, Set<Integer> gone, long random, long nowMillis) {
-        return new Plan(new Planner(reports).plan(gone, random | 1, nowMillis));
+    /**
+     * The same for at least one report that is read already.
+     *
+     * @param choices gets a name such as {@code orders/0}, if that partition needs a choice. There is no plan without it
+     */
+    public static Plan plan(
+            Reports reports, Set<Integer> gone, Function<String, Optional<Keep>> choices, long random, long nowMillis) {
+        return new Plan(new Planner(reports, choices).plan(gone, random | 1, nowMillis));
     }
 
     /**

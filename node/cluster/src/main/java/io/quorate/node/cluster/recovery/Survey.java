@@ -113,6 +113,7 @@ final class Survey {
                 .setRenewal(peer.seen().map(Stamp::renewal).orElse(0)));
         SortedMap<Long, SurveyedLog.Builder> logs = new TreeMap<>();
         node.groups(journal).forEach(groupId -> logs.put(groupId, survey(groupId)));
+        Map<Long, SurveyedLog.Builder> allInUse = new TreeMap<>(logs);
         for (long groupId : report.getSetAsideList()) {
             SurveyedLog.Builder inUse = logs.getOrDefault(groupId, SurveyedLog.newBuilder());
             if (!isOfVoter(inUse)) {
@@ -121,7 +122,14 @@ final class Survey {
                                 .ifPresent(newer -> logs.put(groupId, newer)));
             }
         }
-        logs.forEach((groupId, log) -> report.addLogs(log.setGroupId(groupId)));
+        logs.forEach((groupId, log) -> {
+            SurveyedLog.Builder inUse = allInUse.get(groupId);
+            if (inUse != null && log.getSetAsideNumber() != 0 && Copies.endsBehind(inUse, log)) {
+                // The log in set-aside is newer only up to the damage.
+                report.addLogs(inUse.setGroupId(groupId));
+            }
+            report.addLogs(log.setGroupId(groupId));
+        });
         return report.build();
     }
 

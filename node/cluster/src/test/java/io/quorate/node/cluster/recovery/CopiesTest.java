@@ -30,7 +30,8 @@ class CopiesTest {
     }
 
     private static long vouched(Copies.Copy one, Copies.Copy other) {
-        return Copies.of(List.of(one, other), List.of(1, 2, 3, 4, 5)).committedOffset();
+        Copies copies = Copies.of(List.of(one, other), List.of(1, 2, 3, 4, 5));
+        return copies.committedOffset(copies.best().orElseThrow());
     }
 
     /** Figure 8 of the paper: the leader of term 4 has committed entries of term 2, and node 2 was catching up. */
@@ -104,5 +105,39 @@ class CopiesTest {
     void sameHistory() {
         assertEquals(5, vouched(copy(1, 3, 3, 9, 1), copy(2, 4, 3, 5, 5)));
         assertEquals(5, vouched(copy(1, 3, 3, 9, 1), copy(2, 3, 2, 5, 5)));
+    }
+
+    @ParameterizedTest(name = "it has seen term {0}, and ends in term {1} at index {2}: {3}")
+    @CsvSource({
+        "2,2,11,true",
+        "2,2,10,false",
+        "3,3,8,true",
+        "3,1,20,false",
+        "2,0,11,true",
+        "2,0,10,false",
+        "1,0,20,false"
+    })
+    @DisplayName(
+            "offer a damaged log beside an intact one only if its end may be newer; that of a damaged base has no term")
+    void longerButDamaged(long term, long endTerm, long endIndex, boolean isOffered) {
+        SurveyedLog intact = SurveyedLog.newBuilder()
+                .setTerm(2)
+                .setLastTerm(2)
+                .setLastIndex(10)
+                .build();
+        SurveyedLog damaged = SurveyedLog.newBuilder()
+                .setDamage("rot")
+                .setTerm(term)
+                .setLastTerm(1)
+                .setLastIndex(3)
+                .setEndTerm(endTerm)
+                .setEndIndex(endIndex)
+                .build();
+        List<Copies.Copy> all =
+                List.of(new Copies.Copy(new NodeId(1), intact, true), new Copies.Copy(new NodeId(2), damaged, true));
+
+        assertEquals(
+                isOffered,
+                Copies.of(all, List.of(1, 2, 3, 4, 5)).longerButDamaged().isPresent());
     }
 }

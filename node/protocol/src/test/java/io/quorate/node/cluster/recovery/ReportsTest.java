@@ -16,6 +16,7 @@ import io.quorate.raft.log.NodeId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -61,7 +62,7 @@ class ReportsTest {
 
     private RecoveryPlan planWithout(int firstGone) {
         Set<Integer> gone = IntStream.rangeClosed(firstGone, NODES).boxed().collect(Collectors.toSet());
-        return Recovery.plan(reports, gone, 1, 1).message();
+        return Recovery.plan(reports, gone, partition -> Optional.empty(), 1, 1).message();
     }
 
     @Test

@@ -32,6 +32,7 @@ import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Plan.Verdict;
 import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.cluster.recovery.Reports;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.seam.PeerMessage;
@@ -113,7 +114,12 @@ class LostMajorityTest {
                 .filter(node -> !List.of(gone).contains(node))
                 .map(this::report)
                 .collect(Collectors.joining("\n"));
-        return Plan.parse(Recovery.plan(reports, Set.of(gone), ++plans << 1, cluster.currentTimeMillis())
+        return Plan.parse(Recovery.plan(
+                        new Reports().add(reports),
+                        Set.of(gone),
+                        partition -> Optional.of(Recovery.Keep.INTACT),
+                        ++plans << 1,
+                        cluster.currentTimeMillis())
                 .line());
     }
 
@@ -369,7 +375,7 @@ class LostMajorityTest {
     }
 
     @Test
-    @DisplayName("prefers an older intact log to a newer one that is damaged in a sealed segment")
+    @DisplayName("can keep an older intact log instead of a newer one that is damaged in a sealed segment")
     void damagedNewest() {
         start(5);
         appendSealed();
