@@ -118,7 +118,9 @@ public record ArchiveManifest(
             kept.remove(0);
         }
         int last = kept.size() - 1;
-        if (last >= 2 && kept.get(last).madeMillis() - kept.get(last - 2).madeMillis() < setup.deletionMillis()) {
+        // A time from the future is no close neighbour. Otherwise each later ancestor would go before it has expired.
+        if (last >= 2
+                && Math.abs(kept.get(last).madeMillis() - kept.get(last - 2).madeMillis()) < setup.deletionMillis()) {
             kept.remove(last - 1);
         }
         if (kept.size() > MAX_ANCESTORS) {

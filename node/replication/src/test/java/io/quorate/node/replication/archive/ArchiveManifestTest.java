@@ -44,6 +44,19 @@ class ArchiveManifestTest {
         assertEquals(endOfGap.name(), newest.startFor(0).orElseThrow().name());
     }
 
+    @Test
+    @DisplayName("lets its ancestors expire again after one that a wrong clock has dated a year ahead")
+    void expiresAfterWrongClock() {
+        ArchiveManifest manifest = ArchiveManifest.NONE.after(ArchiveManifest.NONE, 1_000, false, 0, setup);
+        manifest = ArchiveManifest.NONE.after(manifest, 365 * 24 * 3_600_000L, false, 0, setup);
+
+        for (long nowMillis = 3_000; nowMillis <= 300_000; nowMillis += 1_000) {
+            manifest = ArchiveManifest.NONE.after(manifest, nowMillis, false, nowMillis - 60_000, setup);
+        }
+
+        assertEquals(239_000, manifest.startFor(240_000).orElseThrow().madeMillis());
+    }
+
     private static ArchiveManifest inGeneration(long generation) {
         return ArchiveManifest.NONE.withBase(
                 Manifest.NONE.successor(new StepName(generation, 1, 1), Manifest.NONE.lastEntry()));
