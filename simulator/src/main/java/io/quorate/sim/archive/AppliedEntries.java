@@ -72,7 +72,7 @@ final class AppliedEntries {
     }
 
     void inherit(AppliedEntries source) {
-        TrueLog log = source.upTo(source.last(any -> true));
+        TrueLog log = source.present();
         inherited = Optional.of(log);
         inheritedLowWatermark = Math.max(log.lowWatermark(), source.lostLowWatermark(log));
     }
@@ -107,7 +107,8 @@ final class AppliedEntries {
             lostIndex = Math.min(lostIndex, entry.index());
         }
         if (known == null || known.parent != parent) {
-            entries.put(entry.id(), new Link(applied, parent));
+            long millis = known == null ? applied.millis() : known.applied.millis();
+            entries.put(entry.id(), new Link(new Applied(entry, applied.previous(), millis), parent));
         }
     }
 
@@ -158,6 +159,11 @@ final class AppliedEntries {
                 .mapToLong(Applied::millis)
                 .findFirst()
                 .orElse(Long.MAX_VALUE);
+    }
+
+    /** The history that the present life has applied last. */
+    TrueLog present() {
+        return upTo(last(any -> true));
     }
 
     /** The log that ends with this entry. */

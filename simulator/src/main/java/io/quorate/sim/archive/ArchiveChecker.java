@@ -587,21 +587,16 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 logs.keySet());
     }
 
-    /** A break or an accepted loss may have torn transactions, and a deleted topic may lack its last interval. */
+    /** A deleted topic may lack its last interval. */
     private void checkTransactions(RestorePoint point, Map<GroupName, TrueLog> all) {
         Map<GroupName, TrueLog> cuts = new LinkedHashMap<>(all);
         cuts.keySet().removeIf(group -> !point.cut(group.groupId()).isVouched());
         Map<GroupName, TrueLog> logs = new LinkedHashMap<>();
-        for (GroupName group : cuts.keySet()) {
-            AppliedEntries applied = appliedIn(group.groupId());
-            logs.put(group, applied.upTo(applied.last(any -> true)));
-        }
-        if (logs.entrySet().stream()
-                .noneMatch(log -> appliedIn(log.getKey().groupId()).hasBreak(log.getValue()))) {
-            WholeTransactions transactions = new WholeTransactions(cuts, logs, this::appliedIn, sightings);
-            transactions.check();
-            transactions.timesBeforeInputs().forEach(millis -> aimedTimes.putIfAbsent(millis, true));
-        }
+        cuts.keySet()
+                .forEach(group -> logs.put(group, appliedIn(group.groupId()).present()));
+        WholeTransactions transactions = new WholeTransactions(cuts, logs, this::appliedIn, sightings);
+        transactions.check();
+        transactions.timesBeforeInputs().forEach(millis -> aimedTimes.putIfAbsent(millis, true));
     }
 
     private void checkTime(GroupCut cut, TrueLog log, AppliedEntries applied, long atMillis) {

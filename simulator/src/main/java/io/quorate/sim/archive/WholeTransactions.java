@@ -6,6 +6,7 @@ import static io.quorate.sim.invariant.Violation.require;
 import io.quorate.internal.v1.StoredTransaction;
 import io.quorate.internal.v1.TransactionOutcome;
 import io.quorate.internal.v1.TransactionalId;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.state.Command;
@@ -22,13 +23,19 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
-/** Checks the cuts of a restore against the whole logs, of which the archive may lack the ends. */
+/**
+ * Checks the cuts of a restore against the whole logs, of which the archive may lack the ends.
+ *
+ * <p>A break may tear the transactions that have begun before it. A participant's break excuses only its own parts, a coordinator's
+ * only its own transactions, and the registry's all of them.
+ */
 final class WholeTransactions {
     private record Name(long producerId, long number) {}
 
@@ -48,6 +55,12 @@ final class WholeTransactions {
     /** The stamp of the last record that each transaction has read. */
     private final Map<Name, Long> inputMillis = new LinkedHashMap<>();
 
+    /** For each group with a break: the true time after which a transaction must begin to be out of its reach. */
+    private final Map<GroupName, Long> breakMillis = new LinkedHashMap<>();
+
+    /** The true time at which each transaction began, if its coordinator has had no break since. Filled only after a break. */
+    private final Map<Name, Long> beganMillis = new LinkedHashMap<>();
+
     /** Both maps have the same groups. */
     WholeTransactions(
             Map<GroupName, TrueLog> cuts,
@@ -61,16 +74,22 @@ final class WholeTransactions {
     }
 
     void check() {
+        logs.forEach((group, log) -> findBreak(group, log).ifPresent(millis -> breakMillis.put(group, millis)));
         cuts.forEach((group, cut) -> {
             if (group.topic().equals(TransactionApi.TOPIC)) {
                 readDecisions(cut);
+                if (!breakMillis.isEmpty()) {
+                    readBeginnings(group);
+                }
             }
         });
         logs.forEach((group, log) -> {
             if (group.topic().equals(GroupApi.TOPIC)) {
                 checkOffsets(group, log);
             } else if (group.groupId() > 0 && InternalTopic.holdsRecords(group.topic())) {
-                log.transactions().forEach(part -> check(group, part));
+                log.transactions().stream()
+                        .filter(part -> !mayBeTorn(part, group))
+                        .forEach(part -> check(group, part));
             }
         });
     }
@@ -80,6 +99,51 @@ final class WholeTransactions {
         return endMillis.entrySet().stream()
                 .filter(end -> end.getValue() < inputMillis.getOrDefault(end.getKey(), 0L))
                 .map(Map.Entry::getValue);
+    }
+
+    private Optional<Long> findBreak(GroupName group, TrueLog log) {
+        AppliedEntries entries = applied.apply(group.groupId());
+        TrueLog cut = Objects.requireNonNull(cuts.get(group));
+        if (!cut.entries().isEmpty() && !log.has(cut.at(cut.lastIndex()).id())) {
+            // The cut lies in a history that was given up, so its indexes tell nothing about this log.
+            return Optional.of(Long.MAX_VALUE);
+        }
+        if (!entries.hasBreak(log)) {
+            return Optional.empty();
+        }
+        return Optional.of(log.entries().stream()
+                .filter(entry ->
+                        !Breaks.lieBetween(entry.term(), log.at(log.lastIndex()).term()))
+                .findFirst()
+                .map(entries::millisOf)
+                .orElse(Long.MAX_VALUE));
+    }
+
+    private boolean hasBreakSince(GroupName group, long millis) {
+        return breakMillis.getOrDefault(group, Long.MIN_VALUE) >= millis;
+    }
+
+    private void readBeginnings(GroupName coordinator) {
+        TransactionReplay replay = new TransactionReplay();
+        for (LogEntry entry : Objects.requireNonNull(logs.get(coordinator)).entries()) {
+            long millis = applied.apply(coordinator.groupId()).millisOf(entry);
+            for (TransactionalId id : replay.apply(entry)) {
+                if (id.getOpen().getNumber() == entry.index() && !hasBreakSince(coordinator, millis)) {
+                    beganMillis.put(new Name(id.getOpen().getProducer().getId(), entry.index()), millis);
+                }
+            }
+        }
+    }
+
+    /** @param touched a participant, or a partition that the transaction has read */
+    private boolean mayBeTorn(TrueLog.Part part, GroupName touched) {
+        Long began = beganMillis.get(new Name(part.producerId, part.number));
+        long millis = began == null ? 0 : began;
+        return hasBreakSince(touched, millis)
+                || hasBreakSince(GroupName.METADATA, millis)
+                || (began == null
+                        && breakMillis.keySet().stream()
+                                .anyMatch(group -> group.topic().equals(TransactionApi.TOPIC)));
     }
 
     private void readDecisions(TrueLog coordinator) {
@@ -148,14 +212,11 @@ final class WholeTransactions {
                 }
             }
         }
+        staged.keySet().removeIf(part -> mayBeTorn(part, group));
         staged.forEach((part, offsets) -> {
             boolean commits = check(group, part);
             BiConsumer<Long, Long> input = (groupId, offset) -> checkInput(
-                    new Name(part.producerId, part.number),
-                    commits,
-                    applied.apply(group.groupId()).millisOf(part.entries.get(0)),
-                    groupId,
-                    offset);
+                    part, commits, applied.apply(group.groupId()).millisOf(part.entries.get(0)), groupId, offset);
             if (offsets instanceof Command.Commit commit) {
                 commit.offsets().forEach(each -> input.accept(each.partition(), each.offset()));
             } else {
@@ -165,13 +226,15 @@ final class WholeTransactions {
     }
 
     /** @param stagedMillis the true time of the offset. A client may stage one that its partition reaches only later */
-    private void checkInput(Name name, boolean commits, long stagedMillis, long groupId, long offset) {
+    private void checkInput(TrueLog.Part part, boolean commits, long stagedMillis, long groupId, long offset) {
         logs.forEach((input, log) -> log.entries().stream()
                 .filter(entry -> input.groupId() == groupId && offset > 0 && entry.nextOffset() >= offset)
                 .findFirst()
+                // The log of a restored topic lacks the records that it has inherited.
+                .filter(last -> last.baseOffset() < offset && !mayBeTorn(part, input))
                 .filter(last -> applied.apply(groupId).millisOf(last) <= stagedMillis)
                 .ifPresent(last -> {
-                    inputMillis.put(name, last.timestampMillis());
+                    inputMillis.put(new Name(part.producerId, part.number), last.timestampMillis());
                     TrueLog cut = Objects.requireNonNull(cuts.get(input));
                     require(
                             !commits || cut.nextOffset() >= offset,
