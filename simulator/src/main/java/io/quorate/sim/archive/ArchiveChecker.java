@@ -53,6 +53,9 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Owns the bucket of a run. It watches each change, and now and then works out a restore from the objects. */
 public final class ArchiveChecker implements SimulatedBucket.Watcher {
@@ -64,6 +67,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
     /** With right clocks, the time of a node is at most this far from the true time. */
     private static final int SKEW_MILLIS = 1_250;
+
+    /** The folder of a group in a message. A path drops the last slash. */
+    private static final Pattern GROUP_FOLDER = Pattern.compile("(\\p{XDigit}{16}/\\d+)[/:]");
 
     private final VirtualTime time;
     private final Prng prng;
@@ -79,6 +85,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     private final GivenUp givenUp;
     private final RestoreChecker restores;
     private final ManifestChecker manifests = new ManifestChecker();
+    private final Gaps gaps = new Gaps();
 
     /** By group id. */
     private final Map<Long, AppliedEntries> groups = new TreeMap<>();
@@ -98,9 +105,6 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     /** Times that a random draw would hardly hit, and whether each is still to be restored. */
     private final Map<Long, Boolean> aimedTimes = new TreeMap<>();
 
-    /** By its end: the last receipt's time before each gap that an accepted loss has left in the present life. */
-    private final Map<Long, Long> lossGaps = new TreeMap<>();
-
     /** That of the newest receipt of the present life; 0 if it has none. */
     private long folder;
 
@@ -117,7 +121,6 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     /** The earliest time that each deletion so far had to spare. */
     private long keptFromMillis;
 
-    private boolean mayHaveGaps;
     private int segmentBytes = Integer.MAX_VALUE;
 
     /**
@@ -180,7 +183,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         bucket.direct().list("", "").forEach(entry -> closed.add(entry.name()));
         groups.values().forEach(AppliedEntries::onNewLife);
         atLastManifest.clear();
-        lossGaps.clear();
+        gaps.onNewLife();
         folder = 0;
         untilMillis = 0;
     }
@@ -190,14 +193,18 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         appliedIn(groupId).inherit(appliedIn(sourceId));
     }
 
-    /** Whether a disk was low, so that entries may have been deleted before they were archived. */
-    public boolean mayHaveGaps() {
-        return mayHaveGaps;
+    /** Whether an accepted loss or a low disk has left a group without the entries for this time. */
+    public boolean isInGap(long millis) {
+        return gaps.all().anyMatch(gap -> gap.has(millis));
     }
 
-    /** Whether a group has given up entries, and has archived its new history only after this time. */
-    public boolean isInGapOfLoss(long millis) {
-        return lossGaps.entrySet().stream().anyMatch(gap -> gap.getValue() < millis && millis < gap.getKey());
+    /** Whether the group's folder has ever had a lost or damaged object. */
+    boolean hasRotted(long groupId) {
+        return hasRotted(new BucketShelf(bucket.direct(), folder, groupId).keyOf(""));
+    }
+
+    private boolean hasRotted(String groupFolder) {
+        return bucket.everSpoilt().stream().anyMatch(key -> key.startsWith(groupFolder));
     }
 
     // ---- the nodes
@@ -206,16 +213,20 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     public ReplicaObserver newObserver() {
         Map<Long, EntryId> applied = new TreeMap<>();
         return new ReplicaObserver() {
+            private boolean isLow;
+
             @Override
             public void onRestored(long groupId, EntryId last) {
                 applied.put(groupId, last);
                 appliedIn(groupId).onRestored(last);
+                noteIfLow(groupId, last);
             }
 
             @Override
             public void onApplied(long groupId, LogEntry entry) {
                 EntryId previous = Objects.requireNonNullElse(applied.put(groupId, entry.id()), EntryId.NONE);
                 appliedIn(groupId).onApplied(new AppliedEntries.Applied(entry, previous, now()));
+                noteIfLow(groupId, entry.id());
             }
 
             @Override
@@ -230,7 +241,14 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
             @Override
             public void onSpaceLevel(SpaceLevel level) {
-                mayHaveGaps |= level != SpaceLevel.PLENTY;
+                isLow = level != SpaceLevel.PLENTY;
+                applied.forEach(this::noteIfLow);
+            }
+
+            private void noteIfLow(long groupId, EntryId last) {
+                if (isLow) {
+                    gaps.onLowDisk(groupId, last.index());
+                }
             }
         };
     }
@@ -341,8 +359,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             if (isAnswered) {
                 manifests.onAnswered(shelf, node);
             }
-            noteGapOfLoss(shelf, name);
-            noteJoin(shelf, name);
+            ArchiveManifest manifest = ArchiveManifest.get(shelf, name);
+            gaps.onManifest(shelf, manifest, untilMillis, leadMillis.getAsLong());
+            noteJoin(shelf, manifest.base().packs());
             long term = applied.last(any -> true).term();
             if (StepName.ofFile(name).orElseThrow().generation() < term) {
                 sightings.met(RareState.MANIFEST_OF_DEPOSED_LEADER);
@@ -353,8 +372,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         }
     }
 
-    private void noteJoin(BucketShelf shelf, String name) {
-        List<Pack> packs = ArchiveManifest.get(shelf, name).base().packs();
+    private void noteJoin(BucketShelf shelf, List<Pack> packs) {
         List<Pack> before = Objects.requireNonNullElse(lastPacks.put(shelf.keyOf(""), packs), List.of());
         for (Pack pack : packs) {
             long parts = before.stream()
@@ -363,16 +381,6 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             if (parts > 1 && pack.isVerbatim()) {
                 sightings.met(pack.batchBytes() > segmentBytes ? RareState.LARGE_PACKS_JOINED : RareState.PACKS_JOINED);
             }
-        }
-    }
-
-    private void noteGapOfLoss(BucketShelf shelf, String name) {
-        long generation = StepName.ofFile(name).orElseThrow().generation();
-        ArchiveManifest manifest = ArchiveManifest.get(shelf, name);
-        if (manifest.wholeSinceMillis() == manifest.madeMillis()
-                && ArchivedLog.list(shelf).items().stream()
-                        .anyMatch(item -> Breaks.lieBetween(item.at().step().generation(), generation))) {
-            lossGaps.putIfAbsent(manifest.madeMillis(), untilMillis);
         }
     }
 
@@ -406,11 +414,6 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         if (life == null) {
             return;
         }
-        if (bucket.hasRotted()) {
-            // A restore may fail now, but must not be wrong.
-            whyNotRestorable(life, drawTime(life));
-            return;
-        }
         folders.stream()
                 .map(this::shelfOf)
                 .filter(shelf -> isOfLiveGroup(shelf, life.last()))
@@ -425,7 +428,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                     aim.setValue(false);
                     check(life, OptionalLong.of(aim.getKey()));
                 });
-        if (areClocksRight.getAsBoolean() && !mayHaveGaps && prng.nextInt(8) == 0) {
+        if (areClocksRight.getAsBoolean() && prng.nextInt(8) == 0) {
             verify(life);
         }
         if (areClocksRight.getAsBoolean() && keptFromMillis > life.fromMillis() && prng.nextInt(4) == 0) {
@@ -441,29 +444,52 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     private Optional<String> whyNotRestorable(Folder life, OptionalLong atMillis) {
         try {
             RestorePoint point = RestorePoint.find(life, atMillis, RestorePoint.Workers.ONE);
-            for (GroupCut cut : point.cuts()) {
-                for (Pack pack : cut.manifest().base().packs()) {
-                    String key = cut.log().shelf().keyOfPack(pack.location().orElseThrow());
-                    if (isLost(key)) {
-                        long groupId = cut.name().groupId();
-                        restores.checkRescue(
-                                Holdings.of(point, Long.MAX_VALUE), groupId, appliedIn(groupId), this::isLost);
-                        return Optional.of("a restore needs " + key);
-                    }
-                }
-            }
-            check(point);
-            return Optional.empty();
+            return checkUnlessLost(point).map(key -> "a restore needs " + key);
         } catch (RecoveryRefusedException | StorageException refused) {
             return Optional.of("a restore fails: " + refused.getMessage());
         }
+    }
+
+    /** If the restore needs a pack that rot has taken, this checks its rescue instead, and returns its key. */
+    private Optional<String> checkUnlessLost(RestorePoint point) {
+        for (GroupCut cut : point.cuts()) {
+            long groupId = cut.name().groupId();
+            for (Pack pack : hasRotted(groupId) ? cut.manifest().base().packs() : List.<Pack>of()) {
+                String key = cut.log().shelf().keyOfPack(pack.location().orElseThrow());
+                if (isLost(key)) {
+                    restores.checkRescue(Holdings.of(point, Long.MAX_VALUE), groupId, appliedIn(groupId), this::isLost);
+                    return Optional.of(key);
+                }
+            }
+        }
+        check(point);
+        return Optional.empty();
+    }
+
+    /** The refusal of a torn transaction names no folder. Any group may be its cause. */
+    private static boolean mayConcern(RuntimeException failure, String groupFolder) {
+        Matcher named = GROUP_FOLDER.matcher(String.valueOf(failure.getMessage()));
+        return !named.find() || groupFolder.startsWith(named.group(1) + "/");
+    }
+
+    private boolean isDueToRot(RuntimeException failure) {
+        return bucket.everSpoilt().stream().anyMatch(key -> mayConcern(failure, key));
+    }
+
+    /** With a wrong clock, times do not tell whether the last receipt lies in the gap of a low disk. */
+    private boolean isDueToGap(RuntimeException failure, Folder life, OptionalLong atMillis) {
+        return gaps.all()
+                .filter(gap -> mayConcern(failure, gap.folder()))
+                .anyMatch(gap -> atMillis.isPresent()
+                        ? gap.has(atMillis.getAsLong())
+                        : !gap.isOfLoss() && (gap.has(life.untilMillis()) || !areClocksRight.getAsBoolean()));
     }
 
     private boolean isLost(String key) {
         return bucket.isSpoilt(key) || !bucket.objects().containsKey(key);
     }
 
-    /** This bucket has lost nothing, so each finding of {@code quorate archive verify} is a false alarm or a fault. */
+    /** Each finding of {@code quorate archive verify} that has no known cause is a false alarm or a fault. */
     private void verify(Folder life) {
         Verification.run(
                 life, keptFromMillis + bucket.keepMillis(), RestorePoint.Workers.ONE, new Verification.Listener() {
@@ -472,14 +498,21 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
                     @Override
                     public void onFault(StorageException fault) {
-                        throw Violation.of(
-                                Invariant.KEPT_TIME_IS_RESTORABLE, "the verification finds %s", fault.getMessage());
+                        require(
+                                isDueToRot(fault),
+                                Invariant.KEPT_TIME_IS_RESTORABLE,
+                                "the verification finds %s",
+                                fault.getMessage());
                     }
 
                     @Override
                     public void onGap(long groupId, long untilMillis) {
+                        String groupFolder = new BucketShelf(bucket.direct(), folder, groupId).keyOf("");
                         require(
-                                lossGaps.containsKey(untilMillis),
+                                hasRotted(groupFolder)
+                                        || gaps.all()
+                                                .anyMatch(gap -> gap.folder().equals(groupFolder)
+                                                        && gap.untilMillis() == untilMillis),
                                 Invariant.KEPT_TIME_IS_RESTORABLE,
                                 "the verification finds a gap in %d",
                                 groupId);
@@ -487,11 +520,20 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 });
     }
 
-    /** The next leader continues it. */
+    /** The next leader continues it. If rot has taken a manifest, the newest one that is left may have outlived its objects. */
     private void checkNewestManifest(BucketShelf shelf) {
+        if (bucket.everSpoilt().stream()
+                .anyMatch(key -> key.startsWith(shelf.keyOf("")) && key.endsWith(Manifest.SUFFIX))) {
+            return;
+        }
         ArchiveManifest newest = ArchivedLog.list(shelf).newestManifest();
-        checkPacks(shelf, newest.base().packs(), "the manifest " + newest.name());
-        newest.snapshot().ifPresent(at -> checkObject(shelf.keyOf(at.name(Manifest.SNAPSHOT_SUFFIX)), newest.name()));
+        Stream.concat(
+                        newest.base().packs().stream()
+                                .flatMap(pack -> pack.location().stream())
+                                .map(shelf::keyOfPack),
+                        newest.snapshot().stream().map(at -> shelf.keyOf(at.name(Manifest.SNAPSHOT_SUFFIX))))
+                .filter(key -> !bucket.wasSpoilt(key))
+                .forEach(key -> checkObject(key, "the manifest " + newest.name()));
     }
 
     private void checkPacks(BucketShelf shelf, List<Pack> packs, String owner) {
@@ -527,12 +569,13 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
     private void check(Folder life, OptionalLong atMillis) {
         try {
-            check(RestorePoint.find(life, atMillis, RestorePoint.Workers.ONE));
-        } catch (RecoveryRefusedException refused) {
-            if (!mayHaveGaps && atMillis.stream().noneMatch(this::isInGapOfLoss)) {
+            checkUnlessLost(RestorePoint.find(life, atMillis, RestorePoint.Workers.ONE));
+        } catch (RecoveryRefusedException | StorageException refused) {
+            if (refused instanceof RecoveryRefusedException && isDueToGap(refused, life, atMillis)) {
+                sightings.met(RareState.TIME_IN_GAP_REFUSED);
+            } else if (!isDueToRot(refused)) {
                 throw unrestorable(life, atMillis, refused);
             }
-            sightings.met(RareState.TIME_IN_GAP_REFUSED);
         } catch (RuntimeException failure) {
             throw unrestorable(life, atMillis, failure);
         }
@@ -546,6 +589,10 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                     life, OptionalLong.of(life.fromMillis() + prng.nextInt(span + 1)), RestorePoint.Workers.ONE));
         } catch (RecoveryRefusedException | BucketException refused) {
             sightings.met(RareState.EXPIRED_TIME_REFUSED);
+        } catch (StorageException damage) {
+            if (!isDueToRot(damage)) {
+                throw damage;
+            }
         }
     }
 
@@ -572,7 +619,9 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             if (areClocksRight.getAsBoolean() && cut.isVouched()) {
                 checkTime(cut, log, applied, point.millis());
             }
-            if (cut.isVouched() && point.millis() >= Math.min(keptFromMillis, untilMillis)) {
+            if (cut.isVouched()
+                    && point.millis() >= Math.min(keptFromMillis, untilMillis)
+                    && !hasRotted(cut.name().groupId())) {
                 checkPacks(cut.log().shelf(), cut.manifest().base().packs(), "a restore");
             }
         }
@@ -605,18 +654,31 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                         < atMillis
                                 - (each.entry().timestampMillis() <= atMillis ? EARLY_MILLIS : SKEW_MILLIS)
                                 - leadMillis.getAsLong());
-        // A later break of the group may have given the entry up.
         require(
                 log.has(needed)
                         || lacksOnlyLostEntries(cut, needed.index())
-                        || Breaks.lieBetween(
-                                needed.term(), applied.last(any -> true).term()),
+                        || mayBeGivenUp(cut.name().groupId(), needed),
                 Invariant.RESTORE_HAS_ALL_BEFORE_ITS_TIME,
                 "a restore to %d ms gives %s the entries up to index %d, and not %s",
                 atMillis - NodeClock.START_MILLIS,
                 cut.name(),
                 log.lastIndex(),
                 needed);
+    }
+
+    /** Whether a later break has cut the entry off, or may have put a substitute in its place. */
+    private boolean mayBeGivenUp(long groupId, EntryId id) {
+        AppliedEntries applied = appliedIn(groupId);
+        if (!Breaks.lieBetween(id.term(), applied.last(any -> true).term())) {
+            return false;
+        }
+        TrueLog present = applied.present();
+        if (id.index() <= present.origin().index() || !present.has(id)) {
+            return true;
+        }
+        LogEntry entry = present.at(id.index());
+        return givenUp.has(groupId, entry.baseOffset(), entry.nextOffset())
+                || givenUp.mayHaveLostAt(groupId, entry.baseOffset());
     }
 
     /** The substitute of a lost entry has no stamp if it begins a segment, so a cut may end before it. */
@@ -650,7 +712,10 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 .newestManifest();
     }
 
-    /** The keys of the objects that must go once they have expired: those that a manifest has replaced, and deleted groups. */
+    /**
+     * The keys of the objects that must go once they have expired: those of deleted groups, and those that a manifest has replaced.
+     * The latter may be the last good copies in a folder that has rotted, and may stay there.
+     */
     public List<String> findObsolete() {
         ArchiveReceipt last = lastReceipt();
         Set<String> kept = new TreeSet<>(List.of(BucketShelf.RECEIPTS));
@@ -666,6 +731,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         }
         for (ArchivedLog log : atLastManifest.values()) {
             if (log.shelf().folder() == folder
+                    && !hasRotted(log.shelf().keyOf(""))
                     && log.manifests().stream().limit(1).allMatch(item -> isThere(log, item))) {
                 ArchiveManifest newest = log.newestManifest();
                 log.items().stream()

@@ -208,9 +208,9 @@ public final class ArchivedRun implements Workload.Addition {
         if (nodes.stream().anyMatch(ArchivedRun::hasDamagedBase)) {
             return List.of("a base is not repaired");
         }
-        if (checker.bucket().hasRotted()) {
-            // The checks of deletions read manifests, which may be lost.
-            return rot.whyNotMended().stream().toList();
+        Optional<String> unmended = rot.whyNotMended();
+        if (unmended.isPresent()) {
+            return List.of(unmended.get());
         }
         if (obsolete.isEmpty()) {
             obsolete = Optional.of(awaitsDeletions && areRight(nodes) ? checker.findObsolete() : List.of());
@@ -293,7 +293,8 @@ public final class ArchivedRun implements Workload.Addition {
                 .min()
                 .orElse(0);
         return Optional.of(group.groupId())
-                .filter(groupId -> swept > group.lowWatermark())
+                // Rot may have taken the newest manifest.
+                .filter(groupId -> swept > group.lowWatermark() && !checker.hasRotted(groupId))
                 .map(checker::newestManifest)
                 .filter(archived -> archived.base().sweptOffset() < swept
                         || (archived.snapshotOffset() < swept

@@ -8,6 +8,7 @@
  *   <li>{@code AppliedEntries} and {@code TrueLog}: the truth
  *   <li>{@code ArchiveChecker}: when the bucket is checked
  *   <li>{@code ManifestChecker}, {@code RestoreChecker} and {@code WholeTransactions}: the rules
+ *   <li>{@code Gaps}: the times that a restore may refuse
  *   <li>{@code ArchivedRun}: the faults of the bucket, and the end of a run
  * </ol>
  */

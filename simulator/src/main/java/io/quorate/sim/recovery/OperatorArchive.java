@@ -109,9 +109,9 @@ final class OperatorArchive {
         long from =
                 Math.max(wholeMillis, cluster.wallMillis() - checker.bucket().keepMillis() + 1);
         Optional<RestoreRequest.Time> at = Optional.of(checker.untilMillis() - from)
-                .filter(span -> span > 0 && !checker.mayHaveGaps() && cluster.oneIn(2))
+                .filter(span -> span > 0 && cluster.oneIn(2))
                 .map(span -> from + cluster.prng.nextInt(span.intValue()))
-                .filter(millis -> !checker.isInGapOfLoss(millis))
+                .filter(millis -> !checker.isInGap(millis))
                 .map(millis -> new RestoreRequest.Time(millis, "then"));
         List<Integer> nodes = cluster.some(
                 founders, IntStream.rangeClosed(1, founders).boxed().toList());
