@@ -39,6 +39,7 @@ import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.time.NodeClock;
 import io.quorate.sim.time.Timeline;
 import io.quorate.sim.time.VirtualTime;
+import io.quorate.sim.workload.Ageing;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -742,6 +743,16 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
             }
         }
         return obsolete;
+    }
+
+    /** Whether the time lets this obsolete object expire. In a live group, the newest manifest must grow old for that. */
+    boolean willExpire(String key, Ageing ageing) {
+        BucketShelf shelf = shelfOf(key);
+        return ageing.areClocksRight()
+                || (ageing.goesOn()
+                        && (!isOfLiveGroup(shelf, lastReceipt())
+                                || ageing.reaches(
+                                        ArchivedLog.list(shelf).newestManifest().madeMillis())));
     }
 
     private boolean isThere(ArchivedLog log, ArchivedLog.Item item) {

@@ -18,6 +18,7 @@ import io.quorate.sim.scenario.Scenario;
 import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.time.NodeClock;
 import io.quorate.sim.time.Timeline;
+import io.quorate.sim.workload.Ageing;
 import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.SimulatedPartition;
 import io.quorate.sim.workload.Workload;
@@ -213,11 +214,13 @@ public final class ArchivedRun implements Workload.Addition {
             return List.of(unmended.get());
         }
         if (obsolete.isEmpty()) {
-            obsolete = Optional.of(awaitsDeletions && areRight(nodes) ? checker.findObsolete() : List.of());
+            obsolete = Optional.of(awaitsDeletions ? checker.findObsolete() : List.of());
         }
+        Ageing ageing = Ageing.of(nodes);
         return Stream.concat(
                         obsolete.get().stream()
                                 .filter(checker.bucket().objects()::containsKey)
+                                .filter(key -> checker.willExpire(key, ageing))
                                 .filter(key -> clients.checker().oracles().stream()
                                         .noneMatch(group -> isHeldOriginal(group, key)))
                                 .map(key -> "the bucket keeps " + key),

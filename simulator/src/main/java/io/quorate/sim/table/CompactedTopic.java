@@ -4,9 +4,11 @@ package io.quorate.sim.table;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.raft.Prng;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.GroupOracle;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.Trait;
+import io.quorate.sim.workload.Ageing;
 import io.quorate.sim.workload.Clients;
 import io.quorate.sim.workload.SimulatedPartition;
 import io.quorate.sim.workload.TrueTime;
@@ -117,8 +119,12 @@ public final class CompactedTopic implements Workload.FirstTopic {
         setting.finish();
     }
 
-    private boolean areAllClocksRight() {
-        return nodes.stream().allMatch(node -> node.clock().isRight());
+    /** A record that got its time from a wrong clock may stay young for a year, and so may its segment. */
+    private boolean growsOld(long groupId, Ageing ageing) {
+        return ageing.areClocksRight()
+                || ageing.reaches(clients.checker().oracle(groupId).committed().stream()
+                        .mapToLong(LogEntry::timestampMillis)
+                        .reduce(0, Math::max));
     }
 
     @Override
@@ -126,24 +132,28 @@ public final class CompactedTopic implements Workload.FirstTopic {
         disks.values().forEach(BaseDisks::checkAgain);
     }
 
-    /** A record that got its time from a wrong clock may stay young for a year. So only right clocks promise progress. */
     @Override
     public List<String> unfinished() {
+        Ageing ageing = Ageing.of(nodes);
         // A wrong clock may keep the records young that the leader must pack again.
         if (!hasDroppedLag
                 && minLagMillis > 0
                 && !outlastsTheRun(minLagMillis)
-                && !areAllClocksRight()
-                && disks.values().stream().anyMatch(BaseDisks::hasLostNewestBase)) {
+                && disks.entrySet().stream()
+                        .anyMatch(files -> !growsOld(files.getKey(), ageing)
+                                && files.getValue().hasLostNewestBase())) {
             hasDroppedLag = true;
             setting.dropLag();
         }
         if (!setting.isOnForGood()) {
             return List.of("compaction is not switched on");
         }
-        boolean erases = maxLagMillis < HOUR_MILLIS && areAllClocksRight();
-        return disks.values().stream()
-                .flatMap(files -> files.whyUnsettled(erases).stream())
+        return disks.entrySet().stream()
+                .flatMap(
+                        files -> files
+                                .getValue()
+                                .whyUnsettled(maxLagMillis < HOUR_MILLIS && growsOld(files.getKey(), ageing))
+                                .stream())
                 .toList();
     }
 }

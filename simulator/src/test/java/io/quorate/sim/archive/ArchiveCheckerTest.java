@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.internal.v1.ArchiveReceipt;
 import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.api.ClusterView.ClockView;
 import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.archive.receipts.Receipt;
@@ -34,6 +35,7 @@ import io.quorate.sim.time.NodeClock;
 import io.quorate.sim.time.Timeline;
 import io.quorate.sim.time.TraceHash;
 import io.quorate.sim.time.VirtualTime;
+import io.quorate.sim.workload.Ageing;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
@@ -234,6 +236,19 @@ class ArchiveCheckerTest {
         checker.bucket().spoil(putPack(rottedId, apply(rottedId, 1, 1)));
 
         assertEquals(isDemanded, checker.findObsolete().contains(shelf(OTHER).keyOf(replaced.name())));
+    }
+
+    @ParameterizedTest(name = "{0} ms ahead: {1}")
+    @CsvSource({"0, true", "3600000, false"})
+    @DisplayName("demands a deletion despite a wrong clock, unless the newest manifest is from the future:")
+    void deletionsWithWrongClock(long aheadMillis, boolean isDemanded) {
+        ArchiveManifest replaced = putManifest(OTHER, 1, START, ArchiveManifest.NONE);
+        putManifest(OTHER, 2, START + aheadMillis, replaced);
+        putReceipt(START, 0, OTHER);
+
+        Ageing ageing = new Ageing(false, List.of(new ClockView(START, 3_600_000, 0, 0, 0)));
+
+        assertEquals(isDemanded, checker.willExpire(shelf(OTHER).keyOf(replaced.name()), ageing));
     }
 
     @ParameterizedTest(name = "the entry is {0}")
