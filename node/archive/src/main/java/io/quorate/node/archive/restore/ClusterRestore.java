@@ -118,7 +118,7 @@ public final class ClusterRestore {
         if (!losses.isEmpty() && !(request.reach().acceptsLoss() && holdings.hasRegistry())) {
             throw holdings.refusal(losses, ofUsers.isEmpty(), any -> true);
         }
-        doubts = point.doubts();
+        doubts = point.doubts(request.at().isPresent());
         users = RestoredUsers.choose(histories, histories.of(latest), newest, request.usersFrom());
 
         Map<NodeId, String> zones = new TreeMap<>();

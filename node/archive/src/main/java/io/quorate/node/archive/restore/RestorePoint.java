@@ -16,6 +16,7 @@ import io.quorate.node.transactions.api.TransactionApi;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -467,21 +468,34 @@ public final class RestorePoint {
         return losses;
     }
 
-    /** Sentences on what the logs may lack, although no object is known to be lost. Reads the bucket. */
-    public List<String> doubts() {
+    /**
+     * Sentences on what the logs may lack, although no object is known to be lost. Reads the bucket.
+     *
+     * @param isTimeChosen whether the user has named the time. The last receipt has the input of each output, whatever the clocks did
+     */
+    public List<String> doubts(boolean isTimeChosen) {
+        List<String> doubts = new ArrayList<>();
+        doubtOfLostReceipt().ifPresent(doubts::add);
+        if (isTimeChosen && folder.wasSetBackAcross(millis)) {
+            doubts.add("the clocks were set back and may have shown this time twice, so an output may lack its input;"
+                    + " choose another time, or leave out --at");
+        }
+        return doubts;
+    }
+
+    private Optional<String> doubtOfLostReceipt() {
         if (receipt.filter(found -> folder.mayLackReceiptFor(millis, found)).isEmpty()) {
-            return List.of();
+            return Optional.empty();
         }
         List<GroupName> broken = cuts.values().stream()
                 .map(GroupCut::name)
                 .filter(this::mayBreakAfterTime)
                 .toList();
         return broken.stream()
-                .limit(1)
+                .findFirst()
                 .map(name -> "the receipt for this time may be lost, so " + broken.size()
                         + " of the partitions, such as " + name.label()
-                        + ", may lack records that were given up later; an earlier time may have them")
-                .toList();
+                        + ", may lack records that were given up later; an earlier time may have them");
     }
 
     /** Counts the partitions of which the archive has more than the receipt covers. */

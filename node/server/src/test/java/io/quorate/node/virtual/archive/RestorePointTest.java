@@ -370,6 +370,25 @@ class RestorePointTest {
         assertEquals(1, endOf(latest(), input));
     }
 
+    @Test
+    @DisplayName("warns of a chosen time that the clocks have shown twice, and of no other")
+    void timeShownTwice() {
+        cluster.run(30_000);
+        long twice = folder().untilMillis() - 3_000;
+        setClocksBack(15);
+
+        assertEquals(List.of(), latest().doubts(false), "the last receipt");
+        cluster.run(30_000);
+
+        List<String> doubts = at(folder(), twice).doubts(true);
+        assertTrue(doubts.toString().contains("may have shown this time twice"), doubts::toString);
+        assertEquals(
+                doubts,
+                RestorePoint.ofTopic(folder(), left.topic(), twice, false).doubts(true));
+        assertEquals(List.of(), at(folder(), twice - 20_000).doubts(true), "an earlier time");
+        assertEquals(List.of(), at(folder(), folder().untilMillis()).doubts(true), "a later time");
+    }
+
     private static long endOf(RestorePoint point, TopicPartition partition) {
         return cutsOf(point, partition.topic()).findFirst().orElseThrow().nextOffset();
     }
@@ -488,16 +507,16 @@ class RestorePointTest {
                         .anyMatch(cut -> cut.nextOffset() == 25))
                 .toList();
         Receipt last = whole.get(whole.size() - 1);
-        assertEquals(List.of(), at(folder(), last.untilMillis()).doubts());
+        assertEquals(List.of(), at(folder(), last.untilMillis()).doubts(true));
 
         archived.bucket.objects.compute(keyOf(last), (key, intact) -> isDamaged ? new byte[intact.length] : null);
 
-        List<String> doubts = at(folder(), last.untilMillis()).doubts();
+        List<String> doubts = at(folder(), last.untilMillis()).doubts(true);
         assertTrue(doubts.toString().contains("input/0"), doubts::toString);
         assertEquals(
                 List.of(),
                 RestorePoint.ofTopic(folder(), left.topic(), last.untilMillis(), false)
-                        .doubts());
+                        .doubts(true));
     }
 
     @ParameterizedTest(name = "clocks set back by {0} s, past the receipt: {1}")

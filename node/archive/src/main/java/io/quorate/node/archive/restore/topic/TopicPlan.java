@@ -200,7 +200,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                 .limit(MAX_LOSSES)
                 .forEach(fault -> sentences.add("other objects have the records of " + fault));
         losses.forEach(loss -> sentences.add(LOST + loss.sentence()));
-        sentences.addAll(point.doubts());
+        sentences.addAll(point.doubts(request.atMillis() != 0 && !found.isDeleted()));
         sentences.addAll(doubts);
         return new TopicPlan(
                 new TopicState(
