@@ -12,6 +12,7 @@ import io.quorate.client.LogRecord;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.Tls;
 import io.quorate.client.transaction.TransactionalProducer;
+import io.quorate.node.archive.receipts.Receipt;
 import io.quorate.node.archive.restore.Folder;
 import io.quorate.node.config.ArchiveConfig;
 import io.quorate.node.config.NodeConfigLoader;
@@ -194,6 +195,23 @@ class ArchiveRehearseVerbTest {
     @DisplayName("goes past the last receipt on request, and warns of that")
     void pastReceipt() throws IOException {
         assertSays(0, "archive --past-receipt -o json", "result:passed", "no receipt covers the restored time");
+    }
+
+    @Test
+    @DisplayName("says that the archive has more if its last receipts are lost, and does not warn")
+    void lostLastReceipts() throws IOException {
+        Path archive = directory.resolve("archive");
+        try (Stream<Path> files = Files.walk(archive)) {
+            for (Path file : files.toList()) {
+                if (Receipt.ofName(file.getFileName().toString()).stream()
+                        .noneMatch(receipt -> receipt.untilMillis() > openMillis)) {
+                    Files.copy(file, directory.resolve("short").resolve(archive.relativize(file)));
+                }
+            }
+        }
+
+        assertSays(0, "short", "more:    1 of the partitions were archived further");
+        assertSays(0, "short -o json", "partitions_with_more:1,", "warnings:[]");
     }
 
     @Test

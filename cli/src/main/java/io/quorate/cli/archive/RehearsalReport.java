@@ -39,13 +39,15 @@ final class RehearsalReport {
     private Optional<RestoreOrder> order = Optional.empty();
     private long stepBeganNanos = beganNanos;
     private long ageMillis;
+    private long partitionsWithMore;
     private long bytes;
     private long groups;
     private long offsets;
 
-    synchronized void onPlan(RestoreOrder planned, long age) {
+    synchronized void onPlan(RestoreOrder planned, long age, long withMore) {
         order = Optional.of(planned);
         ageMillis = age;
+        partitionsWithMore = withMore;
     }
 
     synchronized void endStep(String name) {
@@ -114,6 +116,7 @@ final class RehearsalReport {
                 "source:  cluster '" + found.getSourceClusterId() + "', folder "
                         + HexFormat.of().toHexDigits(found.getFolder()),
                 "time:    " + Instant.ofEpochMilli(found.getAtMs()) + ", " + TimeSpan.age(ageMillis) + " ago")));
+        RestorePlanText.lineOnMore(partitionsWithMore).ifPresent(lines::add);
         Table table = new Table("TOPIC", ">PARTITIONS", ">READ WHOLE", ">RECORDS", ">BYTES");
         topics.forEach(
                 (name, topic) -> table.row(name, topic.partitions, topic.wholePartitions, topic.records, topic.bytes));
@@ -135,6 +138,7 @@ final class RehearsalReport {
             json.put("folder", HexFormat.of().toHexDigits(found.getFolder()));
             json.put("at", Instant.ofEpochMilli(found.getAtMs()).toString());
             json.put("age_ms", ageMillis);
+            json.put("partitions_with_more", partitionsWithMore);
         });
         stepNanos.forEach((step, nanos) -> json.put(step + "_ms", TimeUnit.NANOSECONDS.toMillis(nanos)));
         json.put("total_ms", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos));

@@ -217,7 +217,7 @@ final class RehearseVerb extends Verb {
         long now = System.currentTimeMillis();
         ClusterRestore restore = ClusterRestore.plan(new NioDisk(), directory, opened, request, new Threads(), now);
         long ageMillis = Math.max(0, now - restore.order().getAtMs());
-        report.onPlan(restore.order(), ageMillis);
+        report.onPlan(restore.order(), ageMillis, restore.partitionsWithMore());
         if (maxAge != null && ageMillis > maxAge.toMillis()) {
             report.problem("the restored time was " + TimeSpan.age(ageMillis) + " ago, and --max-age is "
                     + TimeSpan.format(maxAge) + "; `quorate cluster status` says why a backup is late");

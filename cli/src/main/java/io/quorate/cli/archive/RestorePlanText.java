@@ -38,11 +38,7 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
                         + order.getNodeIdsList() + "; " + directory + " is for node " + order.getNodeIds(0),
                 "room:    about " + size(copiedBytes()) + " now, and " + size(fetchedBytes())
                         + " more when the nodes fetch the older records of topics that are not tiered"));
-        if (restore.partitionsWithMore() > 0) {
-            lines.add(
-                    "more:    " + restore.partitionsWithMore()
-                            + " of the partitions were archived further than the last receipt says; --past-receipt takes that too");
-        }
+        lineOnMore(restore.partitionsWithMore()).ifPresent(lines::add);
         if (restore.unreadBytes() > 0) {
             lines.add("unread:  " + size(restore.unreadBytes())
                     + " of older records are there, but may be damaged; --verify reads them");
@@ -59,6 +55,14 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
                 size(topic.copiedBytes() + topic.packBytes())));
         lines.addAll(table.aligned());
         return lines;
+    }
+
+    static Optional<String> lineOnMore(long partitions) {
+        return partitions == 0
+                ? Optional.empty()
+                : Optional.of(
+                        "more:    " + partitions
+                                + " of the partitions were archived further than the last receipt says; --past-receipt takes that too");
     }
 
     List<String> warnings() {
