@@ -8,14 +8,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.Pause;
 import io.quorate.logstore.io.NioDisk;
+import io.quorate.node.archive.receipts.Receipt;
 import io.quorate.node.archive.restore.Folder;
 import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.Blocks;
+import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.bucket.DirectoryBucket;
 import io.quorate.node.server.QuorateServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +71,18 @@ class ArchiveRestoreVerbTest {
         return receipts;
     }
 
+    private static Bucket bucketIn(Path archive) {
+        return new DirectoryBucket(archive, new NioDisk(), new NioDisk(), () -> 1);
+    }
+
+    /** Waits until all earlier requests are archived. */
+    private static void awaitReceipt(Path archive) {
+        long now = System.currentTimeMillis();
+        while (Folder.list(bucketIn(archive)).stream().noneMatch(folder -> folder.untilMillis() > now)) {
+            Pause.millis(20);
+        }
+    }
+
     private static Path copyOfArchive(String name) throws IOException {
         Path archive = directory.resolve("archive");
         try (Stream<Path> files = Files.walk(archive)) {
@@ -84,6 +100,11 @@ class ArchiveRestoreVerbTest {
     private static void assertSays(int exitCode, String words, Ran ran) {
         assertEquals(exitCode, ran.exitCode(), ran::toString);
         assertTrue(ran.toString().contains(words), ran::toString);
+    }
+
+    private static void assertLacks(String words, Ran ran) {
+        assertEquals(0, ran.exitCode(), ran::toString);
+        assertFalse(ran.toString().contains(words), ran::toString);
     }
 
     @Test
@@ -130,11 +151,71 @@ class ArchiveRestoreVerbTest {
     }
 
     @Test
+    @Timeout(300)
+    @DisplayName("counts the partitions that were archived after the last receipt that is left")
+    void lostLastReceipts() throws IOException, InterruptedException {
+        Path archive = Files.createDirectory(directory.resolve("longer"));
+        List<Path> kept;
+        try (QuorateServer server = OneNode.start(
+                Files.createDirectory(directory.resolve("writer")),
+                Map.of("QUORATE_ARCHIVE_URL", archive.toString(), "QUORATE_ARCHIVE_INTERVAL_MS", "100"))) {
+            Map<String, String> client = Map.of("QUORATE_BOOTSTRAP", server.clientAddress());
+            assertSays(
+                    0, "", new CliUnderTest(directory, client).run("topic", "create", "orders", "--timeout", "120s"));
+            awaitReceipt(archive);
+            kept = receiptsIn(archive);
+            assertSays(
+                    0,
+                    "",
+                    new CliUnderTest(directory, client)
+                            .withInput("late\n")
+                            .run("append", "orders", "--timeout", "120s"));
+            awaitReceipt(archive);
+        }
+        String[] text = {"archive", "restore", "longer", "new", "--dry-run"};
+        String[] json = {"archive", "restore", "longer", "new", "--dry-run", "-o", "json"};
+        assertLacks("more:", cli().run(text));
+        assertSays(0, "\"partitions_with_more\":0,", cli().run(json));
+
+        for (Path receipt : receiptsIn(archive)) {
+            if (!kept.contains(receipt)) {
+                Files.delete(receipt);
+            }
+        }
+
+        assertSays(0, "more:    1 of the partitions were archived further", cli().run(text));
+        assertSays(0, "\"partitions_with_more\":1,", cli().run(json));
+    }
+
+    @Test
+    @DisplayName("warns of a time that the clocks have shown twice, but only if --at names it")
+    void timeShownTwice() throws IOException {
+        Bucket bucket = bucketIn(copyOfArchive("twice"));
+        Folder folder = Folder.list(bucket).get(0);
+        Receipt last = folder.receipts().get(folder.receipts().size() - 1);
+        // This receipt comes just before the last one, and has a later time.
+        Receipt ahead = new Receipt(last.number(), 0, last.untilMillis() + 5_000);
+        Blocks.put(
+                Receipt.shelfOf(bucket, folder.id()),
+                ahead.name(),
+                "QRTRCPT\n",
+                folder.last().toBuilder()
+                        .setUntilMs(ahead.untilMillis())
+                        .build()
+                        .toByteArray());
+        String command = "archive restore twice new --dry-run";
+        String chosen = command + " --at " + Instant.ofEpochMilli(last.untilMillis());
+
+        assertSays(0, "shown this time twice", cli().run(chosen.split(" ", -1)));
+        assertSays(0, "shown this time twice", cli().run((chosen + " -o json").split(" ", -1)));
+        assertLacks("shown this time twice", cli().run(command.split(" ", -1)));
+    }
+
+    @Test
     @DisplayName("names its folder and what is lost, and goes on only with --accept-loss")
     void acceptsLoss() throws IOException {
         Path archive = copyOfArchive("short");
-        Folder folder = Folder.list(new DirectoryBucket(archive, new NioDisk(), new NioDisk(), () -> 1))
-                .get(0);
+        Folder folder = Folder.list(bucketIn(archive)).get(0);
         ArchivedLog log = folder.logOf(0);
         for (ArchivedLog.Item pack :
                 log.packsByFirstIndex(folder.last().getEnds(0).getIndex() - 1)) {
