@@ -15,6 +15,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.archive.receipts.Receipt;
 import io.quorate.node.archive.status.ArchiveDiagnosis;
 import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketException;
@@ -334,6 +335,49 @@ class BucketCheckTest {
         checked.runOnePass();
 
         assertEquals(List.of(), stale.api().view().ofServices().getArchive().getDamageList());
+    }
+
+    @Test
+    @DisplayName(
+            "reports a loss, although the leader's registry is stale and each of its slow checks meets a newer receipt")
+    void slowCheckWithStaleRegistry() {
+        long keepMillis = 4_000;
+        checked = new CheckedBucket(3, CheckedBucket.QUICK, TopicSettings.DEFAULT, keepMillis);
+        cluster = checked.cluster;
+        VirtualNode stale = cluster.lastingLeader(TABLE);
+        fill();
+        checked.write(30);
+        checked.settle();
+        List<Pack> packs = checked.log().newestManifest().base().packs();
+        // The manifest goes on naming the trimmed pack. So each check misses an object that only earlier times need.
+        String folder = checked.log().shelf().keyOf("");
+        checked.bucket.onPut = (key, bytes) -> {
+            if (key.startsWith(folder) && key.endsWith(Manifest.SUFFIX)) {
+                throw new BucketException(ArchiveTrouble.Kind.ABSENT, key, "the test refuses manifests", null);
+            }
+        };
+        cluster.trim(TABLE, packs.get(0).nextOffset()).value();
+        checked.settle();
+        cluster.network()
+                .dropTo((to, message) -> to.equals(stale.id())
+                        && message instanceof PeerMessage.ForGroup envelope
+                        && envelope.groupId() == 0);
+        cluster.run(10_000);
+
+        stale.bucketHangs = true;
+        packs.forEach(pack -> checked.bucket.objects.remove(checked.keyOf(pack)));
+
+        // Each call takes longer than the time that is kept.
+        for (int round = 0; stale.api().view().ofServices().getArchive().getDamageCount() == 0; round++) {
+            assertTrue(round < 40, "no check has ended");
+            cluster.run(keepMillis + 1_000);
+            List<Runnable> calls = List.copyOf(stale.callsInBucket);
+            stale.callsInBucket.clear();
+            calls.forEach(Runnable::run);
+        }
+        assertHas(
+                checked.keyOf(packs.get(1)),
+                stale.api().view().ofServices().getArchive().getDamageList().toString());
     }
 
     @Test
