@@ -18,6 +18,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.ArchivedCluster;
@@ -591,6 +592,57 @@ class TieringTest {
             awaitSwept();
             assertEquals(20, topic.rows(ahead).size());
         }
+    }
+
+    @Test
+    @DisplayName(
+            "that is compacted by now takes no pack that reaches past a lost floor, and mends the replica after the lag")
+    void lostFloorInsidePack() {
+        create(3, EAGER);
+        restartAll(node -> node.joins = new ArchiveSetup.Joins(2, 0, 400_000));
+        cluster.awaitLastingLeaders();
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.BasePiece);
+        write(300);
+        VirtualNode ahead = topic.leader();
+        long floor = topic.nextOffset();
+        topic.await("the leader's base", () -> topic.base(ahead).floor() == floor);
+        Path file = topic.baseDirectory().resolve(manifest().file().name());
+        alter(TopicSetting.REMOTE_STORAGE_ENABLE, false);
+        ahead.kill();
+        ahead.disk().corrupt(file, 100, 0xff);
+        cluster.network().drop((from, message) -> false);
+        cluster.run(5_000);
+        write(600);
+        topic.await(
+                "a join across the floor", () -> archived.log(topic.groupId).newestManifest().base().packs().stream()
+                        .anyMatch(pack -> pack.baseOffset() < floor && floor < pack.nextOffset()));
+        alter(TopicSetting.MIN_COMPACTION_LAG_MS, 60_000L);
+        switchCompactionOn();
+
+        ahead.start();
+        cluster.run(20_000);
+
+        assertEquals(List.of(), manifest().packs());
+        assertEquals(
+                Obstacle.DAMAGED,
+                ahead.sources()
+                        .reports()
+                        .compaction(topic.groupId)
+                        .orElseThrow()
+                        .obstacle());
+
+        cluster.run(40_000);
+        awaitAllLocal();
+        awaitSwept();
+        topic.assertEqualTables();
+        assertEquals(20, topic.rows(ahead).size());
+        assertEquals(
+                Obstacle.NONE,
+                ahead.sources()
+                        .reports()
+                        .compaction(topic.groupId)
+                        .orElseThrow()
+                        .obstacle());
     }
 
     @Test
