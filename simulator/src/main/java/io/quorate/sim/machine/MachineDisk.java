@@ -79,7 +79,11 @@ public final class MachineDisk {
     /** The ids of the groups in whose files something has rotted. */
     private final Set<Long> rottedGroups = new TreeSet<>();
 
+    private boolean isFilled;
     private boolean everFilled;
+
+    /** The ids of the groups that have got a base since the disk has room again. */
+    private final Set<Long> basesWithRoom = new TreeSet<>();
 
     /** @param onPowerLost called during the disk operation in which the power fails */
     MachineDisk(String clusterId, int nodeId, LogStoreConfig config, Prng prng, Runnable onPowerLost) {
@@ -144,6 +148,8 @@ public final class MachineDisk {
         underRepair.clear();
         repaired.clear();
         rottedGroups.clear();
+        isFilled = false;
+        everFilled = false;
         stale = null;
         replacements++;
     }
@@ -217,16 +223,27 @@ public final class MachineDisk {
     /** Fills the disk, as another program would, until only {@code bytes} are free. */
     public void leaveFree(long bytes) {
         current.leaveFree(bytes);
+        isFilled = true;
         everFilled = true;
+        basesWithRoom.clear();
     }
 
-    public boolean everFilled() {
-        return everFilled;
+    /** Notes that a replica has a whole base, at a time when its node sees plenty of space. */
+    public void onBase(long groupId) {
+        if (!isFilled) {
+            basesWithRoom.add(groupId);
+        }
+    }
+
+    /** Whether the disk has been filled at any time since the group last had a whole base. */
+    public boolean wasFilledSinceBase(long groupId) {
+        return everFilled && !basesWithRoom.contains(groupId);
     }
 
     /** Undoes {@link #leaveFree}. */
     public void free() {
         current.limitCapacity(Long.MAX_VALUE);
+        isFilled = false;
     }
 
     /**

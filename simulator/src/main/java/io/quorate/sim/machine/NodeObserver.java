@@ -41,6 +41,9 @@ final class NodeObserver implements ReplicaObserver {
 
     private final Map<Long, NodeId> members = new TreeMap<>();
 
+    /** The node acts on its last measurement, which may be older than the end of a shortage. */
+    private SpaceLevel space = SpaceLevel.PLENTY;
+
     /**
      * @param onOpened called when a replica is opened
      * @param onThrown receives the error that ended a replica
@@ -282,6 +285,9 @@ final class NodeObserver implements ReplicaObserver {
             world.sightings().met(manifest.horizon() > 0 ? RareState.TOMBSTONE_REMOVED : RareState.BASE_SWEPT);
         }
         world.verdict().judge(() -> world.checker().onBase(member(groupId), groupId, manifest, isNew));
+        if (space == SpaceLevel.PLENTY) {
+            disk.onBase(groupId);
+        }
         world.moments().onBase(id.value(), groupId);
     }
 
@@ -295,6 +301,7 @@ final class NodeObserver implements ReplicaObserver {
 
     @Override
     public void onSpaceLevel(SpaceLevel level) {
+        space = level;
         world.trace().fold("space " + id + level);
         if (level == SpaceLevel.FULL) {
             world.sightings().met(RareState.DISK_FULL);

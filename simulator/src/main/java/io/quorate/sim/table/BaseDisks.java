@@ -94,18 +94,23 @@ final class BaseDisks {
         long firstOffset = firstIndex <= 1
                 ? 0
                 : oracle.committed().get((int) firstIndex - 2).nextOffset();
-        if (firstOffset > oracle.lowWatermark()) {
+        checkBase(disk, groupId, firstOffset, oracle.lowWatermark());
+    }
+
+    /** @param firstOffset where the group's log begins on this disk */
+    static void checkBase(MachineDisk disk, long groupId, long firstOffset, long lowWatermark) {
+        if (firstOffset > lowWatermark) {
             Optional<Base> base = disk.forcedBase(groupId);
             require(
                     // A disk without room for two bases gives up its old one, and its replica counts as damaged.
                     base.map(found -> found.manifest().floor() >= firstOffset
                                     && found.missing().isEmpty())
-                            .orElse(disk.everFilled()),
+                            .orElse(disk.wasFilledSinceBase(groupId)),
                     Invariant.KEPT_IS_EVERYWHERE,
                     "a log of group %d begins at offset %d, above the low-water mark %d, and has the base %s",
                     groupId,
                     firstOffset,
-                    oracle.lowWatermark(),
+                    lowWatermark,
                     base.map(Base::manifest));
         }
     }
