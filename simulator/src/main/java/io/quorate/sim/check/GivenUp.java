@@ -29,6 +29,9 @@ public final class GivenUp {
     /** By group id: the substitutes in copies that have lost their journal. They count once the group goes on from such a copy. */
     private final Map<Long, List<LostRecords>> salvaged = new TreeMap<>();
 
+    /** The ids of the groups that may have lost the end of their only log, from an unknown offset on. */
+    private final Set<Long> cut = new TreeSet<>();
+
     /** A copy of the group's log has rotted, or has lost its journal. */
     public void onDamaged(long groupId) {
         damaged.add(groupId);
@@ -64,6 +67,7 @@ public final class GivenUp {
     /** The only copy has lost its journal, and goes on at once. Its log may lack its end, also if it has no substitute. */
     public void onOnlyJournalLost(long groupId) {
         occasions.put(groupId, ++moment);
+        cut.add(groupId);
         acceptSalvaged(groupId);
     }
 
@@ -106,6 +110,13 @@ public final class GivenUp {
     /** Whether an empty record may stand at this offset. The offsets of a request in doubt are unknown. */
     public boolean mayHaveLostAt(long groupId, long offset) {
         return has(groupId, offset, offset + 1) || !inDoubt(groupId).isEmpty();
+    }
+
+    /** Whether a loss may have taken an entry that begins at this offset, or an earlier one. */
+    public boolean mayHaveLostUpTo(long groupId, long offset) {
+        return cut.contains(groupId)
+                || !inDoubt(groupId).isEmpty()
+                || losses.getOrDefault(groupId, List.of()).stream().anyMatch(lost -> lost.firstOffset() <= offset);
     }
 
     /** Whether the group is known to have given up entries. */

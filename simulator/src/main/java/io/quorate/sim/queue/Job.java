@@ -31,6 +31,10 @@ final class Job {
     private final Row row;
     private final QueueRules rules;
     private final long generation;
+
+    /** When a leader last began to restate the queue before this lock. Only a later loss can take the lock or its end. */
+    private final long restatedMoment;
+
     private final Set<Settlement.Action> asked = EnumSet.noneOf(Settlement.Action.class);
 
     private boolean isDelivered;
@@ -40,7 +44,8 @@ final class Job {
     private long dueMillis;
     private long nextLockMillis = NEVER;
 
-    Job(PartitionOracle partition, Receipt receipt, Row row, QueueRules rules) {
+    Job(PartitionOracle partition, Receipt receipt, Row row, QueueRules rules, long restatedMoment) {
+        this.restatedMoment = restatedMoment;
         this.partition = partition;
         this.world = partition.world;
         this.receipt = receipt;
@@ -68,6 +73,10 @@ final class Job {
 
     boolean wasAsked(Settlement.Action action) {
         return asked.contains(action);
+    }
+
+    private boolean isInDoubt() {
+        return partition.mayHaveLostSince(restatedMoment);
     }
 
     // ---- the log
@@ -103,8 +112,10 @@ final class Job {
         partition.require(!isDelivered, Invariant.RECEIPT_NAMES_ONE_DELIVERY, "two deliveries have %s", this);
         partition.require(
                 deliveries == row.deliveries()
-                        && Objects.equals(
-                                value, partition.records().at(row.offset()).value()),
+                        && (Objects.equals(
+                                        value,
+                                        partition.records().at(row.offset()).value())
+                                || partition.mayLackRecord(row.offset())),
                 Invariant.READS_ARE_COMMITTED_PREFIX,
                 "%s comes as delivery %d with the value %s",
                 this,
@@ -133,7 +144,7 @@ final class Job {
         Optional<QueueOracle> queue =
                 partition.queue(receipt.epoch()).filter(found -> found.endedMillis() >= sentMillis);
         partition.require(
-                queue.isPresent(),
+                queue.isPresent() || isInDoubt(),
                 Invariant.RECEIPT_NAMES_ONE_DELIVERY,
                 "%s of %s is confirmed in another epoch",
                 action,
@@ -141,9 +152,10 @@ final class Job {
         world.metIf(!isOfThisGeneration() && endedMillis >= sentMillis, RareState.LOCK_SURVIVED_ELECTION);
         if (action == Settlement.Action.ACCEPT || action == Settlement.Action.REJECT) {
             partition.require(
-                    queue.stream()
-                            .allMatch(found -> found.isFinished(row.offset())
-                                    || (action == Settlement.Action.REJECT && found.isDead(row.offset()))),
+                    isInDoubt()
+                            || queue.stream()
+                                    .allMatch(found -> found.isFinished(row.offset())
+                                            || (action == Settlement.Action.REJECT && found.isDead(row.offset()))),
                     Invariant.ACCEPTED_IS_FINAL,
                     "%s of %s is confirmed, but not committed",
                     action,
@@ -151,7 +163,7 @@ final class Job {
             return;
         }
         partition.require(
-                endedMillis >= sentMillis,
+                endedMillis >= sentMillis || isInDoubt(),
                 Invariant.ONE_WORKER_AT_A_TIME,
                 "%s of %s is confirmed after the lock's end",
                 action,
@@ -167,14 +179,14 @@ final class Job {
     private void checkPromises() {
         long untilMillis = renewedMillis + (world.hasExactClocks() ? lockMillis() : lockMillis() * 5L / 6);
         partition.require(
-                !isDelivered || mayEndEarly || endedMillis >= untilMillis - ROUNDING_MILLIS,
+                !isDelivered || mayEndEarly || endedMillis >= untilMillis - ROUNDING_MILLIS || isInDoubt(),
                 Invariant.ONE_WORKER_AT_A_TIME,
                 "%s is promised until %d ms, but ends at %d ms",
                 this,
                 untilMillis,
                 endedMillis);
         partition.require(
-                nextLockMillis >= dueMillis - ROUNDING_MILLIS,
+                nextLockMillis >= dueMillis - ROUNDING_MILLIS || isInDoubt(),
                 Invariant.JOB_WAITS_ITS_TURN,
                 "%s is released until %d ms, but comes again at %d ms",
                 this,

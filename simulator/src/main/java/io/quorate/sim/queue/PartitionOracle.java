@@ -14,6 +14,7 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
+import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -46,6 +47,15 @@ final class PartitionOracle {
 
     private final Map<EntryId, Link> links = new HashMap<>();
 
+    /** When each entry was first written, as a moment of {@link GivenUp}. */
+    private final Map<EntryId, Long> moments = new HashMap<>();
+
+    /** By epoch: the highest grant of all branches. */
+    private final Map<Long, Long> grants = new TreeMap<>();
+
+    /** The same at the last break or loss. */
+    private final Map<Long, Long> doubtedGrants = new TreeMap<>();
+
     /** Null until a queue has the group. Until then its entries are only kept, since it may be no partition. */
     private @Nullable Branch branch;
 
@@ -76,6 +86,9 @@ final class PartitionOracle {
         long generation;
         long registryGeneration;
 
+        /** When the last entry was written; 0 if no running node wrote it. */
+        long moment;
+
         Branch(TopicPartition name) {
             this.name = name;
             this.replay = new PartitionReplay(new GroupName(name.groupId(), name.topic(), name.partition()));
@@ -100,6 +113,10 @@ final class PartitionOracle {
 
     boolean knows(LogEntry entry) {
         return links.containsKey(entry.id());
+    }
+
+    void onWritten(LogEntry entry) {
+        moments.putIfAbsent(entry.id(), world.givenUp().moment());
     }
 
     /** Returns whether no replica has applied the entry before. */
@@ -141,7 +158,8 @@ final class PartitionOracle {
             onBreak();
         }
         log.generation = entry.term();
-        log.replay.apply(entry).ifPresent(log.records::add);
+        log.moment = moments.getOrDefault(entry.id(), 0L);
+        log.replay.apply(entry).ifPresent(marker -> log.records.add(marker, log.moment));
         if (entry.type() == EntryType.RECORDS) {
             log.records.add(entry);
         }
@@ -179,6 +197,10 @@ final class PartitionOracle {
             onBreak();
         }
         log.registryGeneration = sync.version().generation();
+        if (sync.queues().stream().flatMap(copy -> queue(copy.epoch()).stream()).anyMatch(QueueOracle::isInDoubt)) {
+            doubtedGrants.putAll(grants);
+        }
+        sync.queues().forEach(copy -> grants.merge(copy.epoch(), copy.grant(), Math::max));
         log.queues.forEach((epoch, queue) -> {
             if (sync.queues().stream().noneMatch(copy -> copy.epoch() == epoch)) {
                 queue.end();
@@ -189,8 +211,17 @@ final class PartitionOracle {
     }
 
     private void begin(QueueCopy copy) {
-        QueueOracle ended = branch().queues.put(copy.epoch(), new QueueOracle(this, copy));
-        require(ended == null || ended.hasMetBreak(), Invariant.ACCEPTED_IS_FINAL, "%s comes back after its end", copy);
+        QueueOracle ended = branch().queues.get(copy.epoch());
+        if (ended != null && ended.isInDoubt()) {
+            ended.resume(copy);
+            return;
+        }
+        require(
+                ended == null || ended.isOfOtherRegistry(registryGeneration()),
+                Invariant.ACCEPTED_IS_FINAL,
+                "%s comes back after its end",
+                copy);
+        branch().queues.put(copy.epoch(), new QueueOracle(this, copy));
         branch().breaks
                 .forEach((generation, offset) -> require(
                         copy.startGeneration() == 0
@@ -204,6 +235,15 @@ final class PartitionOracle {
 
     private void onBreak() {
         branch().queues.values().forEach(QueueOracle::onBreak);
+        doubtedGrants.putAll(grants);
+    }
+
+    /**
+     * Whether a break or a loss may have taken a return of room from the log, or a grant from the registry. A return names its grant,
+     * so a higher grant is safe.
+     */
+    boolean isDoubted(QueueCopy copy) {
+        return copy.grant() <= doubtedGrants.getOrDefault(copy.epoch(), -1L);
     }
 
     /** A trim may have been decided just before a reset, so each epoch counts. */
@@ -246,13 +286,30 @@ final class PartitionOracle {
         return lowWatermark;
     }
 
-    boolean hasLoss() {
-        return world.hasLoss().test(name().groupId());
+    long registryGeneration() {
+        return branch().registryGeneration;
     }
 
-    /** After a loss, replicas differ and records come again. But still none may vanish. */
+    long moment() {
+        return branch().moment;
+    }
+
+    boolean mayHaveLostSince(long moment) {
+        return world.givenUp().mayHaveLostSince(name().groupId(), moment);
+    }
+
+    /** Whether a replica may have an empty record in its place, without key, schedule and transaction. */
+    boolean mayLackRecord(long offset) {
+        return world.givenUp().mayHaveLostAt(name().groupId(), offset);
+    }
+
+    /** Whether a replica may lack the entry that begins or ends the record's transaction. */
+    boolean mayLackMarker(long offset) {
+        return mayHaveLostSince(records().at(offset).beganMoment());
+    }
+
     void require(boolean holds, Invariant invariant, String format, @Nullable Object... arguments) {
-        if (!holds && !isReplaying && (invariant == Invariant.NO_JOB_VANISHES || !hasLoss())) {
+        if (!holds && !isReplaying) {
             throw Violation.of(invariant, "in " + name() + ", " + format, arguments);
         }
     }

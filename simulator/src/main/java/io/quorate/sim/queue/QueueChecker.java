@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.queue;
 
-import io.quorate.node.api.Breaks;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.queues.admin.QueueLimits;
@@ -11,6 +10,7 @@ import io.quorate.node.queues.work.Receipt;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.raft.Persist;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
@@ -45,7 +45,6 @@ final class QueueChecker {
     private final Map<Long, PartitionOracle> groups = new TreeMap<>();
     private final Set<Letter> letters = new LinkedHashSet<>();
     private Optional<String> trimmingQueue = Optional.empty();
-    private boolean hasBreak;
     private boolean isClosed;
 
     QueueChecker(QueueWorld world, QueueLimits limits, List<String> queues) {
@@ -78,6 +77,11 @@ final class QueueChecker {
             }
 
             @Override
+            public void onPersist(long groupId, Persist persist) {
+                persist.entries().forEach(group(groupId)::onWritten);
+            }
+
+            @Override
             public void onApplied(long groupId, LogEntry entry) {
                 EntryId previous = Objects.requireNonNullElse(applied.put(groupId, entry.id()), EntryId.NONE);
                 if (!isClosed && !group(groupId).knows(entry)) {
@@ -88,12 +92,11 @@ final class QueueChecker {
     }
 
     private void check(Machine node, long groupId, EntryId previous, LogEntry entry) {
-        hasBreak |= Breaks.lieBetween(0, entry.term());
         if (!group(groupId).onApplied(previous, entry)) {
             return;
         }
         if (groupId == GroupName.METADATA.groupId()) {
-            readRegistry(node);
+            readRegistry(node, entry.term());
         } else if (entry.type() == EntryType.RECORDS) {
             TableOracle.recordsOf(PartitionLog.batchOf(entry)).forEach(this::noteIfLetter);
         }
@@ -127,7 +130,7 @@ final class QueueChecker {
 
     // ---- room
 
-    private void readRegistry(Machine node) {
+    private void readRegistry(Machine node, long generation) {
         world.<List<QueueDefinition>>ask(
                 node,
                 QueueActions.LIST_QUEUES,
@@ -135,10 +138,11 @@ final class QueueChecker {
                         done.accept(grant.service(QueueAdminApi.class).map(admin -> queues.stream()
                                 .flatMap(queue -> admin.known(queue).stream())
                                 .toList())),
-                result -> result.ifOkOrElse(this::checkRoom, starting -> {}));
+                result -> result.ifOkOrElse(defined -> checkRoom(defined, generation), starting -> {}));
     }
 
-    private void checkRoom(List<QueueDefinition> defined) {
+    /** @param generation that of the registry which has these queues */
+    void checkRoom(List<QueueDefinition> defined, long generation) {
         Violation.require(
                 defined.stream().mapToLong(QueueDefinition::extraRows).sum() <= limits.maxRows(),
                 Invariant.ROWS_FIT_THEIR_ROOM,
@@ -148,15 +152,9 @@ final class QueueChecker {
         for (QueueDefinition queue : defined) {
             for (TopicPartition name : partitionsOf(queue)) {
                 QueueDefinition.Pair pair = pairOf(queue, name);
-                partition(name).live(pair.epoch()).map(QueueOracle::copy).ifPresent(copy -> partition(name)
-                        .require(
-                                hasBreak
-                                        || copy.grant() > pair.grant()
-                                        || copy.room() <= limits.tuning().minRoom() + pair.extraRows(),
-                                Invariant.ROWS_FIT_THEIR_ROOM,
-                                "the log has %s, but the registry only %s",
-                                copy,
-                                pair));
+                partition(name)
+                        .live(pair.epoch())
+                        .ifPresent(log -> log.checkGranted(pair, limits.tuning().minRoom(), generation));
             }
         }
     }

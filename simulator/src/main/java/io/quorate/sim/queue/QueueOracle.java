@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.queue;
 
+import io.quorate.node.api.Breaks;
+import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.queues.work.Receipt;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueCopy;
@@ -14,11 +16,15 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One epoch of a queue in one partition, by the committed commands. Each change of a row needs a reason that the leader cannot make
  * up: a worker's request, the true time, or another entry. One command may join several changes, but each lock is in the log.
+ *
+ * <p>After an accepted loss, replicas have different rows until a leader has restated the queue. Only so long may a row change without
+ * a reason. Even then no record may vanish, and none comes back that was finished before the first lost entry.
  */
 final class QueueOracle {
     private static final int SUSPECT_LOST_LOCKS = 2;
@@ -30,18 +36,35 @@ final class QueueOracle {
     /** By offset. */
     private final Map<Long, Job> lastJobs = new TreeMap<>();
 
+    /** By offset: where the log ended when the record was last finished. */
+    private final Map<Long, Long> finishedAt = new TreeMap<>();
+
     private QueueCopy copy;
     private long cursor;
     private long lost;
     private long countedAsLost;
     private long endedMillis = Job.NEVER;
-    private boolean hasMetBreak;
+
+    /** That of the last sync which had this epoch. */
+    private long registryGeneration;
+
+    /** When the epoch began, or the last restatement. */
+    private long restatingMoment;
+
+    /** The same, once that restatement is complete. */
+    private long restatedMoment;
+
+    /** A sync comes before the rows that its leader has taken under the old room. */
+    private boolean mayExceedRoom;
 
     QueueOracle(PartitionOracle partition, QueueCopy copy) {
         this.partition = partition;
         this.world = partition.world;
         this.copy = copy;
         this.cursor = copy.startOffset();
+        this.registryGeneration = partition.registryGeneration();
+        this.restatingMoment = partition.moment();
+        this.restatedMoment = partition.moment();
     }
 
     QueueCopy copy() {
@@ -65,13 +88,18 @@ final class QueueOracle {
         return endedMillis;
     }
 
-    boolean hasMetBreak() {
-        return hasMetBreak;
+    /** Whether a replica may have other rows, because it has lost commands. */
+    boolean isInDoubt() {
+        return partition.mayHaveLostSince(restatedMoment);
+    }
+
+    /** Whether a break lies between this generation of the registry and the one from which the log has its copy. */
+    boolean isOfOtherRegistry(long generation) {
+        return Breaks.lieBetween(registryGeneration, generation) || Breaks.lieBetween(generation, registryGeneration);
     }
 
     void onBreak() {
         world.metIf(!rows.isEmpty(), RareState.QUEUE_MET_BREAK);
-        hasMetBreak = true;
     }
 
     void end() {
@@ -79,15 +107,38 @@ final class QueueOracle {
         endedMillis = Math.min(endedMillis, world.nowMillis());
     }
 
+    /** The leader may have lost the sync that ended this epoch. */
+    void resume(QueueCopy next) {
+        endedMillis = Job.NEVER;
+        configure(next);
+    }
+
+    /** @param generation that of the registry which has this pair */
+    void checkGranted(QueueDefinition.Pair pair, int minRoom, long generation) {
+        partition.require(
+                copy.grant() > pair.grant()
+                        || copy.room() <= minRoom + pair.extraRows()
+                        || partition.isDoubted(copy)
+                        || isOfOtherRegistry(generation),
+                Invariant.ROWS_FIT_THEIR_ROOM,
+                "the log has %s, but the registry only %s",
+                copy,
+                pair);
+    }
+
     // ---- commands
 
     void configure(QueueCopy next) {
         world.metIf(next.room() > copy.room(), RareState.QUEUE_GOT_ROOM);
         world.metIf(next.room() < copy.room(), RareState.QUEUE_RETURNED_ROOM);
-        copy = next;
         // A break can take the registry back to less room. The rows then stay, but get no more.
+        boolean shrinks = next.room() < copy.room();
+        boolean isTakenBack = shrinks && partition.isDoubted(copy);
+        mayExceedRoom = isTakenBack;
+        copy = next;
+        registryGeneration = partition.registryGeneration();
         partition.require(
-                hasMetBreak || rows.size() <= copy.room(),
+                rows.size() <= copy.room() || !shrinks || isTakenBack,
                 Invariant.ROWS_FIT_THEIR_ROOM,
                 "%s loses room that it uses",
                 this);
@@ -106,8 +157,11 @@ final class QueueOracle {
                 "%s passes the end of the log",
                 take);
         if (take.fromOffset() > cursor) {
-            partition.require(partition.hasLoss(), Invariant.NO_JOB_VANISHES, "%s begins beyond %s", take, this);
+            partition.require(isInDoubt(), Invariant.NO_JOB_VANISHES, "%s begins beyond %s", take, this);
             return;
+        }
+        if (take.fromOffset() == 0) {
+            restatingMoment = partition.moment();
         }
         Map<Long, Row> stated = new TreeMap<>();
         take.rows().forEach(row -> stated.put(row.offset(), row));
@@ -116,10 +170,24 @@ final class QueueOracle {
             cursor = Math.max(cursor, offset + 1);
         }
         if (take.isLast()) {
-            partition.require(cursor == take.toOffset(), Invariant.ACCEPTED_IS_FINAL, "%s takes back %s", take, this);
+            partition.require(
+                    LongStream.range(take.toOffset(), cursor).allMatch(this::mayComeBack),
+                    Invariant.ACCEPTED_IS_FINAL,
+                    "%s takes back %s",
+                    take,
+                    this);
             cursor = take.toOffset();
             rows.tailMap(cursor).clear();
+            // The leader's totals may lack those of the lost commands.
+            lost = Math.min(lost, countedAsLost);
+            restatedMoment = restatingMoment;
+            mayExceedRoom = false;
         }
+    }
+
+    private boolean mayComeBack(long offset) {
+        long position = isFinished(offset) ? finishedAt.getOrDefault(offset, Long.MAX_VALUE) : Long.MAX_VALUE;
+        return isInDoubt() && world.givenUp().mayHaveLostUpTo(partition.name().groupId(), position);
     }
 
     /** @param next null if the record is finished */
@@ -128,7 +196,8 @@ final class QueueOracle {
             if (next == null) {
                 return;
             }
-            partition.require(false, Invariant.ACCEPTED_IS_FINAL, "the finished %s comes back in %s", next, this);
+            partition.require(
+                    mayComeBack(offset), Invariant.ACCEPTED_IS_FINAL, "the finished %s comes back in %s", next, this);
         }
         Row old = next == null ? rows.remove(offset) : rows.put(offset, next);
         boolean keepsLock =
@@ -138,13 +207,14 @@ final class QueueOracle {
             deliveries--;
         }
         if (next == null) {
+            finishedAt.put(offset, partition.records().nextOffset());
             checkFinished(offset, old, deliveries);
             return;
         }
         if (old == null) {
             world.metIf(rows.size() == copy.room(), RareState.QUEUE_FILLED_ITS_ROOM);
             partition.require(
-                    hasMetBreak || rows.size() <= copy.room(),
+                    rows.size() <= copy.room() || mayExceedRoom || isInDoubt(),
                     Invariant.ROWS_FIT_THEIR_ROOM,
                     "%s has too many rows",
                     this);
@@ -154,13 +224,13 @@ final class QueueOracle {
             checkLock(next);
         }
         partition.require(
-                next.deliveries() <= deliveries,
+                next.deliveries() <= deliveries || isInDoubt(),
                 Invariant.DIES_ONLY_OF_ITS_OWN_FAILURES,
                 "%s follows %s, and counts a delivery too many",
                 next,
                 old);
         partition.require(
-                !next.isDead() || mayDie(old, deliveries),
+                !next.isDead() || mayDie(old, deliveries) || isInDoubt(),
                 Invariant.DIES_ONLY_OF_ITS_OWN_FAILURES,
                 "%s follows %s",
                 next,
@@ -171,7 +241,7 @@ final class QueueOracle {
     private Job jobOf(Row locked) {
         return partition.jobs.computeIfAbsent(
                 new Receipt(partition.name().groupId(), locked.offset(), copy.epoch(), locked.lock()),
-                receipt -> new Job(partition, receipt, locked, copy.rules()));
+                receipt -> new Job(partition, receipt, locked, copy.rules(), restatingMoment));
     }
 
     private void checkLock(Row row) {
@@ -179,18 +249,22 @@ final class QueueOracle {
         Job job = jobOf(row);
         Job before = lastJobs.put(row.offset(), job);
         partition.require(
-                job.isOfThisGeneration(), Invariant.RECEIPT_NAMES_ONE_DELIVERY, "two deliveries have %s", job);
+                job.isOfThisGeneration() || isInDoubt(),
+                Invariant.RECEIPT_NAMES_ONE_DELIVERY,
+                "two deliveries have %s",
+                job);
         if (before != null) {
             before.onNextLock();
         }
+        boolean mayBeEmpty = partition.mayLackRecord(row.offset());
         partition.require(
-                partition.records().isCommitted(row.offset()),
+                partition.records().isCommitted(row.offset()) || mayBeEmpty || partition.mayLackMarker(row.offset()),
                 Invariant.JOB_WAITS_ITS_TURN,
                 "%s is not committed",
                 row);
         world.metIf(record.notBeforeMillis() > 0, RareState.JOB_SCHEDULED);
         partition.require(
-                world.nowMillis() + Job.ROUNDING_MILLIS >= record.notBeforeMillis(),
+                world.nowMillis() + Job.ROUNDING_MILLIS >= record.notBeforeMillis() || mayBeEmpty,
                 Invariant.JOB_WAITS_ITS_TURN,
                 "%s comes at %d ms",
                 record,
@@ -199,6 +273,9 @@ final class QueueOracle {
             partition.require(
                     !copy.rules().isOrdered()
                             || record.key() == null
+                            || mayBeEmpty
+                            || partition.mayLackRecord(other.offset())
+                            || (isInDoubt() && !job.isOfThisGeneration())
                             || !record.key()
                                     .equals(partition
                                             .records()
@@ -239,8 +316,7 @@ final class QueueOracle {
             world.sightings().met(RareState.JOB_DISCARDED);
         } else if (old != null && old.isDead() && partition.checker.hasLetter(copy.queue(), partition.name(), offset)) {
             world.sightings().met(RareState.JOB_BECAME_LETTER);
-        } else if (records.isAborted(offset)
-                || (partition.hasLoss() && records.at(offset).isTransactional())) {
+        } else if (records.isAborted(offset) || partition.mayLackMarker(offset)) {
             world.sightings().met(RareState.JOB_ABORTED);
         } else if (records.isObsolete(offset)
                 && world.mayBeCompacted().test(partition.name().topic())) {
@@ -256,7 +332,7 @@ final class QueueOracle {
                     old,
                     this);
             partition.require(
-                    lost <= countedAsLost || partition.hasLoss(),
+                    lost <= countedAsLost || isInDoubt(),
                     Invariant.NO_JOB_VANISHES,
                     "%s has lost %d records, and counts %d",
                     this,
@@ -269,8 +345,10 @@ final class QueueOracle {
     void checkNoneSkipped(QueueTable.Progress kept) {
         Set<Long> skipped = new TreeSet<>(rows.headMap(kept.cursor()).keySet());
         kept.rows().forEach(row -> skipped.remove(row.offset()));
+        // It need not repeat a record that a loss has brought back.
+        skipped.removeIf(finishedAt::containsKey);
         partition.require(
-                skipped.isEmpty() || partition.hasLoss() || !kept.copy().equals(copy),
+                skipped.isEmpty() || !kept.copy().equals(copy),
                 Invariant.NO_JOB_VANISHES,
                 "a replica that has lost commands would skip %s of %s",
                 skipped,

@@ -144,7 +144,7 @@ final class QueueOwner {
                 .pairsOf(partition.topic())
                 .get(partition.partition())
                 .startOffset();
-        if (log.hasLoss() && log.records().nextOffset() - start > LONG_LOSS) {
+        if (world.givenUp().mayHaveLost(partition.groupId()) && log.records().nextOffset() - start > LONG_LOSS) {
             reset(partition, GroupOffsets.To.END, 0);
         }
     }

@@ -8,6 +8,7 @@ import io.quorate.node.door.access.Action;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.login.Credentials;
 import io.quorate.raft.Prng;
+import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.invariant.Invariant;
@@ -18,7 +19,6 @@ import io.quorate.sim.time.VirtualTime;
 import io.quorate.sim.workload.ClientPort;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -28,7 +28,6 @@ import java.util.function.Supplier;
  * @param hasExactClocks if not, a lock may be a sixth shorter, and no due time is checked
  * @param topics gives those that the queues should have now
  * @param mayBeCompacted tests a topic
- * @param hasLoss tests by its id whether a group may have given up entries
  */
 public record QueueWorld(
         VirtualTime time,
@@ -38,7 +37,7 @@ public record QueueWorld(
         boolean hasExactClocks,
         Supplier<List<String>> topics,
         Predicate<String> mayBeCompacted,
-        LongPredicate hasLoss) {
+        GivenUp givenUp) {
 
     /** Less than most commits take, so that an answer which comes too early is seen before its entry. */
     private static final long LATENCY_NANOS = 200_000;

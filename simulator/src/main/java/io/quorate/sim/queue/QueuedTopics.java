@@ -5,6 +5,7 @@ import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
+import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.Scenario;
 import io.quorate.sim.time.Timeline;
@@ -43,7 +44,7 @@ public final class QueuedTopics implements Workload.Addition {
                         .distinct()
                         .toList(),
                 topic -> scenario.hasCompaction(),
-                groupId -> false);
+                new GivenUp());
         queues = new QueueClients(world, true, replicas, prng);
         clients.checker().expectNodeRecords();
     }

@@ -16,10 +16,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The records of one history of a partition, with the outcomes of their transactions. */
 final class SourceRecords {
-    /** @param notBeforeMillis since the start of the run; 0 without a schedule */
-    record Source(@Nullable String key, @Nullable String value, long notBeforeMillis, boolean isTransactional) {}
+    /**
+     * @param notBeforeMillis since the start of the run; 0 without a schedule
+     * @param beganMoment that of the entry which began its transaction; the highest value without a transaction
+     */
+    record Source(@Nullable String key, @Nullable String value, long notBeforeMillis, long beganMoment) {}
 
-    private record Open(long number, BitSet offsets) {}
+    private record Open(long number, long moment, BitSet offsets) {}
 
     private final List<Source> byOffset = new ArrayList<>();
     private final Map<String, Long> lastByKey = new TreeMap<>();
@@ -48,7 +51,8 @@ final class SourceRecords {
             long notBefore = record.headers().startsWith(schedule)
                     ? Long.parseLong(record.headers().substring(schedule.length())) - NodeClock.START_MILLIS
                     : 0;
-            byOffset.add(new Source(record.key(), record.value(), notBefore, open != null));
+            byOffset.add(
+                    new Source(record.key(), record.value(), notBefore, open == null ? Long.MAX_VALUE : open.moment()));
             if (record.key() != null) {
                 lastByKey.put(record.key(), record.offset());
             }
@@ -59,9 +63,9 @@ final class SourceRecords {
         }
     }
 
-    void add(Marker marker) {
+    void add(Marker marker, long moment) {
         if (marker instanceof Marker.Begin begin) {
-            openByProducer.put(begin.producer().id(), new Open(begin.number(), new BitSet()));
+            openByProducer.put(begin.producer().id(), new Open(begin.number(), moment, new BitSet()));
         } else if (marker instanceof Marker.End end) {
             Open open = openByProducer.get(end.end().producerId());
             if (open != null && open.number() == end.end().number()) {

@@ -145,7 +145,7 @@ public final class OperatorRun {
                         .distinct()
                         .toList(),
                 KeyedRecords::isCompacted,
-                cluster.givenUp::mayHaveLost);
+                cluster.givenUp);
         queues = Optional.of(new QueueClients(world, false, 0, prng));
     }
 

@@ -97,7 +97,7 @@ public final class QueueRun {
                 true,
                 () -> List.of(TOPIC),
                 topic -> cleanup == Cleanup.COMPACTION,
-                groupId -> false);
+                cluster.givenUp);
         queues = new QueueClients(world, false, nodes, prng.split());
         transactions = cluster.oneIn(4)
                 ? Optional.of(new TransactionalWriter("writer", prng.split(), cluster::atAll, this::begin))
