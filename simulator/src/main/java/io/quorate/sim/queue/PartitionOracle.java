@@ -111,8 +111,10 @@ final class PartitionOracle {
         }
     }
 
+    /** A substitute for the lost end of a log may have the id of a known entry, and more offsets. It then begins a branch. */
     boolean knows(LogEntry entry) {
-        return links.containsKey(entry.id());
+        Link known = links.get(entry.id());
+        return known != null && known.entry().nextOffset() == entry.nextOffset();
     }
 
     void onWritten(LogEntry entry) {
@@ -121,9 +123,10 @@ final class PartitionOracle {
 
     /** Returns whether no replica has applied the entry before. */
     boolean onApplied(EntryId previous, LogEntry entry) {
-        if (links.putIfAbsent(entry.id(), new Link(entry, previous)) != null) {
+        if (knows(entry)) {
             return false;
         }
+        links.put(entry.id(), new Link(entry, previous));
         if (branch != null) {
             if (!previous.equals(head)) {
                 replayTo(previous, name());

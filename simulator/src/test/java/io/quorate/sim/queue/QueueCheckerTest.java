@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.logstore.LostEntry;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.ProducerEpoch;
@@ -17,6 +18,7 @@ import io.quorate.node.queues.work.Receipt;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.replication.queue.QueueCodec;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueCopy;
@@ -349,5 +351,19 @@ class QueueCheckerTest {
         commit(sync(EPOCH, ROOM, 1), take(0, 1));
 
         assertBreaks(Invariant.NO_JOB_VANISHES, () -> commit(take(1, 2)));
+    }
+
+    @Test
+    @DisplayName("follows a log whose substitute has the id of a known entry, and more offsets")
+    void lostEnd() {
+        append();
+        EntryId lost = new EntryId(partition.term, partition.index);
+        node.onRestored(JOBS.groupId(), new EntryId(lost.term(), lost.index() - 1));
+        node.onApplied(JOBS.groupId(), LossMarker.inPlaceOf(new LostEntry(lost, EntryType.RECORDS, 0, 3, 1)));
+        time.runNext();
+        partition.nextOffset = 3;
+        acceptLoss(0, 3);
+
+        assertEquals(3, checker.partition(JOBS).records().nextOffset());
     }
 }
