@@ -94,7 +94,8 @@ final class AdmittedNode {
                 replicas.local.campaigns(),
                 member.contacts::others,
                 member.lives.removedNodes(),
-                member.guard::isUnadmitted);
+                member.guard::isUnadmitted,
+                storage.earlier::isRegistryCurrent);
         ClusterDescription description = new ClusterDescription(
                 context, replicas.scrubber, replicas.events.lag(), member.guard::absence, factories.security()::view);
 
@@ -139,7 +140,7 @@ final class AdmittedNode {
             }
         });
         timers.repeat(Job.MOVES, MOVES_EVERY_MILLIS, () -> {
-            firstLeaders.compare(storage.earlier.isRegistryCurrent());
+            firstLeaders.compare();
             replicas.advanceMoves();
         });
         timers.repeat(Job.SERVICES, NodeService.TICK_MILLIS, () -> services.forEach(NodeService::tick));

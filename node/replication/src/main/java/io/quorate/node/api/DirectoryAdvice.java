@@ -3,6 +3,9 @@ package io.quorate.node.api;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Words all advice to give up a data directory, or to readmit a node. {@code AdviceTest} rejects such advice elsewhere.
@@ -34,6 +37,12 @@ public final class DirectoryAdvice {
             + " are down, because an adopted node rejoins once it hears that at least half of the nodes were not adopted;"
             + " if those cannot start, adopt the running nodes too: that shuts out the directories of the nodes that"
             + " are down, and gives up the records that only they have";
+
+    /** The reason and the cure in a warning about restored copies. They name no topic. */
+    public record HeldElection(String reason, String cure) {}
+
+    private static final Pattern HELD_ELECTION =
+            Pattern.compile("the restored copies of (.+?)( and \\d+ more)? elect no leader, because (.+?): (.+)");
 
     private static final int NAMES_SHOWN = 5;
     private static final String DUMP = "`quorate log dump DIR --group ID --records`";
@@ -125,6 +134,36 @@ public final class DirectoryAdvice {
                 + " copies of a backup: restore another backup, or save the records from an earlier directory with "
                 + DUMP
                 + "; to go on without them, `quorate recover --help` shows how to start the partition empty";
+    }
+
+    /** For restored partitions that must first compare their copies with those of these nodes. */
+    public static String copiesUnheard(List<String> partitions, List<Integer> nodes) {
+        return heldElection(
+                partitions,
+                "the copies on nodes " + nodes + " may name other voters",
+                "start nodes " + nodes
+                        + ", with an empty directory if they have no copy, and let them reach all others");
+    }
+
+    /** For restored partitions whose copies are from the wrong moments of a move. */
+    public static String copiesWithoutVoters(List<String> partitions) {
+        return heldElection(
+                partitions,
+                "none of them has enough of its voters, as happens if replicas move between the copies of a backup",
+                "restore another backup, or stop all nodes, and let `quorate recover` go on from the reports of all");
+    }
+
+    private static String heldElection(List<String> partitions, String reason, String cure) {
+        return "the restored copies of " + names(partitions) + " elect no leader, because " + reason + ": " + cure;
+    }
+
+    /** Reads one of those two warnings. Empty for another one, or if it names all its partitions, and this is none of them. */
+    public static Optional<HeldElection> heldElectionOf(String partition, String warning) {
+        Matcher parts = HELD_ELECTION.matcher(warning);
+        return parts.matches()
+                        && (parts.group(2) != null || (", " + parts.group(1) + ",").contains(", " + partition + ","))
+                ? Optional.of(new HeldElection(parts.group(3), parts.group(4)))
+                : Optional.empty();
     }
 
     private static String names(List<String> partitions) {

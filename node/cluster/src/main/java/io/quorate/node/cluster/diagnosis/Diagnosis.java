@@ -66,17 +66,22 @@ final class Diagnosis {
             addFeatures();
             return new Explanation(group.name(), group.unfinishedRestore(), findings.worstFirst(), List.of());
         }
+        LeaderlessDiagnosis leaderless = new LeaderlessDiagnosis(partition, findings);
         if (!group.hasQuorum()) {
             sentence = group.name() + " has no leader and can have none: "
                     + group.live().size() + " of its " + group.replicas().size() + " replicas can take part, "
                     + partition.majority() + " are needed";
-            new LeaderlessDiagnosis(partition, findings).addNoQuorum();
+            leaderless.addNoQuorum();
+            leaderless.addHeldElections();
         } else if (group.hasLostItsLog()) {
             sentence = group.name() + " has no leader and can have none: no replica has its log";
-            new LeaderlessDiagnosis(partition, findings).addLostLog();
+            leaderless.addLostLog();
+        } else if (!group.hasLeader() && !leaderless.heldElections().isEmpty()) {
+            sentence = group.name() + " has no leader, because its restored copies hold no election";
+            leaderless.addHeldElections();
         } else if (!group.hasLeader()) {
             sentence = group.name() + " has no leader now, though enough of its replicas can elect one";
-            new LeaderlessDiagnosis(partition, findings).addElection();
+            leaderless.addElection();
         } else {
             sentence = group.name() + " is led by node " + group.leaderId() + " in generation " + group.generation();
             new LeaderDiagnosis(partition, findings).addLeader();

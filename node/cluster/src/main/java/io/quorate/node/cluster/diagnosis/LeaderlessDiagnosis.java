@@ -4,7 +4,9 @@ package io.quorate.node.cluster.diagnosis;
 import static io.quorate.node.cluster.diagnosis.PartitionEvidence.names;
 import static io.quorate.node.cluster.diagnosis.PartitionEvidence.progress;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.api.DirectoryAdvice.HeldElection;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import io.quorate.node.cluster.diagnosis.Finding.Cause;
@@ -17,7 +19,7 @@ import io.quorate.v1.ReplicaRole;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Explains why a partition has no leader: a majority is missing, or an election has not ended. */
+/** Explains why a partition has no leader: a majority is missing, restored copies wait, or an election has not ended. */
 final class LeaderlessDiagnosis {
     /** Older events do not explain a present election. */
     private static final long ELECTION_MILLIS = 30_000;
@@ -123,6 +125,29 @@ final class LeaderlessDiagnosis {
         evidence.last(EventKind.EVENT_KIND_PEER_DISCONNECTED, event -> event.getPeerId() == node)
                 .ifPresent(located -> facts.add(evidence.describe(located)));
         return facts;
+    }
+
+    /** Returns the warnings that hold back a replica which has had no leader since a restore. */
+    List<HeldElection> heldElections() {
+        return evidence.answers().entrySet().stream()
+                .filter(answer -> partition
+                        .replica(answer.getKey())
+                        .filter(replica -> Breaks.lieBetween(replica.getLastGeneration(), replica.getGeneration()))
+                        .isPresent())
+                .flatMap(answer -> answer.getValue().getWarningsList().stream())
+                .flatMap(warning -> DirectoryAdvice.heldElectionOf(group.name(), warning).stream())
+                .distinct()
+                .toList();
+    }
+
+    void addHeldElections() {
+        heldElections()
+                .forEach(held -> findings.add(
+                        Cause.NO_LEADER,
+                        Severity.OUTAGE,
+                        "restored copies elect no leader, because " + held.reason(),
+                        List.of(),
+                        held.cure()));
     }
 
     void addLostLog() {

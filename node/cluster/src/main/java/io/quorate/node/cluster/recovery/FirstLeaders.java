@@ -6,6 +6,7 @@ import io.quorate.internal.v1.ReplicaCopy;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
+import io.quorate.node.cluster.recovery.RestoredPartitions.Heard;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -44,7 +46,8 @@ import java.util.stream.Stream;
  * every node that is up. An untrusted copy can hold a replica back, but never counts as its vote.
  *
  * <p>Sides that do not hear each other cannot compare, so the registry also waits for {@link UnheardNodes}. An older release
- * does not wait. So an adopted node neither campaigns beside one nor votes for it. Event loop only.
+ * does not wait. So an adopted node neither campaigns beside one nor votes for it. The registry then decides between the sides of
+ * {@link RestoredPartitions}. Event loop only.
  */
 public final class FirstLeaders {
     public static final int KIND_NUMBER = 13;
@@ -64,12 +67,23 @@ public final class FirstLeaders {
     /** The registry is compared right after the start. So many calls leave the nodes that run the time to connect. */
     private static final int CALLS_TO_CONNECT = 10;
 
+    /** The answers to one round of questions. */
+    private static final class Round {
+        /** Includes the nodes that are not waited for any more. */
+        final Set<NodeId> answered = new TreeSet<>();
+
+        /** By node and group id. */
+        final Map<NodeId, Map<Long, ReplicaCopy>> answers = new TreeMap<>();
+    }
+
     private final NodeContext context;
     private final HeldCampaigns held;
     private final Supplier<List<NodeId>> otherNodes;
     private final List<NodeId> removedNodes;
     private final Predicate<NodeId> isUnadmitted;
+    private final BooleanSupplier isRegistryCurrent;
     private final boolean isAdopted;
+    private final RestoredPartitions partitions;
 
     /** By group id and member: the copies on other nodes, for as long as the replica here is held. */
     private final Map<Long, Map<NodeId, RestoredCopy>> others = new TreeMap<>();
@@ -85,13 +99,16 @@ public final class FirstLeaders {
             HeldCampaigns held,
             Supplier<List<NodeId>> otherNodes,
             List<NodeId> removedNodes,
-            Predicate<NodeId> isUnadmitted) {
+            Predicate<NodeId> isUnadmitted,
+            BooleanSupplier isRegistryCurrent) {
         this.context = context;
         this.held = held;
         this.otherNodes = otherNodes;
         this.removedNodes = removedNodes;
         this.isUnadmitted = isUnadmitted;
+        this.isRegistryCurrent = isRegistryCurrent;
         this.isAdopted = context.life().get().tentative();
+        this.partitions = new RestoredPartitions(context);
         KIND.register(context.questions(), (request, answer) -> {
             note(request);
             answer.accept(new Result.Ok<>(describe(request.getCopiesList().stream()
@@ -101,16 +118,19 @@ public final class FirstLeaders {
     }
 
     /** Begins a round, unless one is under way. Call it regularly. Partitions wait until the registry is current. */
-    public void compare(boolean isRegistryCurrent) {
+    public void compare() {
         calls++;
         if (!held.has(REGISTRY)) {
             whyUpgrade().ifPresentOrElse(why -> context.warnings().raise(WARNING, why), () -> context.warnings()
                     .clear(WARNING));
         }
+        if (calls > CALLS_TO_CONNECT) {
+            partitions.warn(held::has);
+        }
         if (!awaited.isEmpty()) {
             return;
         }
-        List<Long> groupIds = isRegistryCurrent
+        List<Long> groupIds = isRegistryCurrent.getAsBoolean()
                 ? held.next(SLICE)
                 : Stream.of(REGISTRY).filter(held::has).toList();
         others.keySet().removeIf(groupId -> !held.has(groupId));
@@ -119,31 +139,42 @@ public final class FirstLeaders {
             toAsk(groupId).forEach(node -> shared.computeIfAbsent(node, first -> new ArrayList<>())
                     .add(groupId));
         }
-        Set<NodeId> answered = new TreeSet<>();
+        Round round = new Round();
         awaited.addAll(shared.keySet());
         if (shared.isEmpty()) {
-            decide(groupIds, answered);
+            decide(groupIds, round);
         }
         shared.forEach((node, groups) -> context.questions().ask(node, KIND.question(describe(groups)), 0, result -> {
             if (result instanceof Result.Ok<ReplicaCopies> answer) {
-                answered.add(node);
+                round.answered.add(node);
+                Map<Long, ReplicaCopy> byGroup = round.answers.computeIfAbsent(node, first -> new TreeMap<>());
+                answer.value().getCopiesList().forEach(copy -> byGroup.put(copy.getGroupId(), copy));
                 unanswered.remove(node);
                 groups.forEach(groupId -> forget(groupId, node));
                 note(answer.value());
             } else if (unanswered.merge(node, 1, Integer::sum) >= MAX_UNANSWERED) {
-                answered.add(node);
+                round.answered.add(node);
             }
             awaited.remove(node);
             if (awaited.isEmpty()) {
-                decide(groupIds, answered);
+                decide(groupIds, round);
             }
         }));
     }
 
-    /** Whether the message asks for a vote that this node must not give. */
-    public boolean withholdsVote(NodeId from, PeerMessage message) {
+    /** Whether the message asks for a vote or an acknowledgement that this node must not give. */
+    public boolean ignores(NodeId from, PeerMessage message) {
+        return message instanceof PeerMessage.ForGroup sent
+                && (awaitsRegistry(sent.groupId()) || withholdsVote(from, sent));
+    }
+
+    /** The replica may have left its partition during the backup. It would then give an older copy a majority of its own. */
+    private boolean awaitsRegistry(long groupId) {
+        return !isRegistryCurrent.getAsBoolean() && groupId != REGISTRY && held.has(groupId);
+    }
+
+    private boolean withholdsVote(NodeId from, PeerMessage.ForGroup sent) {
         return isAdopted
-                && message instanceof PeerMessage.ForGroup sent
                 && sent.groupId() == REGISTRY
                 && (sent.message() instanceof PreVoteRequest || sent.message() instanceof VoteRequest)
                 && mayCampaignRashly(from);
@@ -172,8 +203,23 @@ public final class FirstLeaders {
     private ReplicaCopies describe(List<Long> groupIds) {
         ReplicaCopies.Builder copies =
                 ReplicaCopies.newBuilder().setNodeId(context.self().value());
-        groupIds.forEach(groupId -> own(groupId).ifPresent(copy -> copies.addCopies(copy.encode(groupId))));
+        groupIds.stream().filter(groupId -> !awaitsRegistry(groupId)).forEach(groupId -> own(groupId)
+                .map(copy -> copy.encode(groupId))
+                .or(() -> describeAbsent(groupId))
+                .ifPresent(copies::addCopies));
         return copies.build();
+    }
+
+    /** Describes a partition's replica that does not run, without a membership. Empty if it may be about to start. */
+    private Optional<ReplicaCopy> describeAbsent(long groupId) {
+        boolean isOver = context.reports().isOver(groupId);
+        return isRegistryCurrent.getAsBoolean()
+                        && (isOver || context.reports().view(groupId).isPresent())
+                ? Optional.of(ReplicaCopy.newBuilder()
+                        .setGroupId(groupId)
+                        .setCanCampaign(!isOver)
+                        .build())
+                : Optional.empty();
     }
 
     private Optional<RestoredCopy> own(long groupId) {
@@ -199,23 +245,25 @@ public final class FirstLeaders {
         }
     }
 
-    private void decide(List<Long> groupIds, Set<NodeId> answered) {
+    private void decide(List<Long> groupIds, Round round) {
         for (long groupId : groupIds) {
-            if (answered.containsAll(toAsk(groupId))
-                    && own(groupId).filter(copy -> mayCampaign(groupId, copy)).isPresent()) {
+            if (round.answered.containsAll(toAsk(groupId))
+                    && own(groupId)
+                            .filter(copy -> mayCampaign(groupId, copy, round))
+                            .isPresent()) {
                 held.release(groupId);
             }
         }
     }
 
-    private boolean mayCampaign(long groupId, RestoredCopy own) {
+    private boolean mayCampaign(long groupId, RestoredCopy own, Round round) {
         Map<NodeId, RestoredCopy> copies = others.getOrDefault(groupId, new TreeMap<>());
         if (groupId == REGISTRY) {
             return mayLeadRegistry(own, copies);
         }
         return context.registry()
                 .partition(groupId)
-                .filter(partition -> mayLead(partition, own, copies))
+                .filter(partition -> mayLead(partition, own, copies, round))
                 .isPresent();
     }
 
@@ -225,11 +273,25 @@ public final class FirstLeaders {
                 && (runsOlderRelease(MemberId.node(voter)) || own.getsVoteOf(copies.get(voter))));
     }
 
-    private boolean mayLead(PartitionState partition, RestoredCopy own, Map<NodeId, RestoredCopy> copies) {
+    private boolean mayLead(PartitionState partition, RestoredCopy own, Map<NodeId, RestoredCopy> copies, Round round) {
         copies.keySet().removeIf(member -> !partition.runs(member));
-        return couldWin(own, copies)
-                && own.rivalBefore(copies, partition.placement(), partition::runs)
-                        .isEmpty();
+        return !partitions.mustWait(partition, own, copies, node -> heard(partition, copies, node, round))
+                && couldWin(own, copies);
+    }
+
+    private Heard heard(PartitionState partition, Map<NodeId, RestoredCopy> copies, NodeId node, Round round) {
+        if (node.equals(context.self())) {
+            return Heard.COPY;
+        }
+        ReplicaCopy told = round.answers.getOrDefault(node, Map.of()).get(partition.groupId());
+        if (told == null) {
+            boolean cannotTell = isUnadmitted.test(node) || (context.peers().takesPart(node) && waitsForNobody(node));
+            return context.peers().isUp(node) && cannotTell ? Heard.NO_COPY_NOW : Heard.NOTHING;
+        }
+        if (told.getMembership().isEmpty()) {
+            return told.getCanCampaign() ? Heard.NO_COPY_NOW : Heard.NO_COPY_EVER;
+        }
+        return partition.memberOn(node).filter(copies::containsKey).isPresent() ? Heard.COPY : Heard.NOTHING;
     }
 
     private boolean mayLeadRegistry(RestoredCopy own, Map<NodeId, RestoredCopy> copies) {
@@ -241,7 +303,8 @@ public final class FirstLeaders {
                 .toList();
         Predicate<NodeId> mayStart = voter -> !told.contains(MemberId.node(voter));
         boolean hasWaited = calls > CALLS_TO_CONNECT;
-        Optional<RestoredCopy> rival = own.rivalBefore(copies, Integer.MAX_VALUE, mayStart)
+        Optional<RestoredCopy> rival = own.rivalBefore(
+                        copies, other -> other.comesBefore(own, Integer.MAX_VALUE), mayStart)
                 .or(() -> copies.values().stream()
                         .filter(copy -> copy.hasGoneOnWithout(own))
                         .findFirst());
@@ -269,10 +332,14 @@ public final class FirstLeaders {
         return (hasWaited || hasHeardAll) && rival.isEmpty() && whyWait.isEmpty() && couldWin(own, copies);
     }
 
-    /** Up to level 2, a release compares nothing. At level 3, it waits for no unheard node. Neither matters once a leader is known. */
+    /** Up to level 2, a release compares nothing. At level 3, it waits for no unheard node, and tells only of replicas that run. */
+    private boolean waitsForNobody(NodeId node) {
+        return context.peers().featureLevel(node).orElse(Feature.HIGHEST_LEVEL) <= Feature.RESTORED_COPIES.level();
+    }
+
+    /** An older release cannot give the registry a second leader once the first is known. */
     private boolean mayCampaignRashly(NodeId node) {
-        return context.life().get().tentative()
-                && context.peers().featureLevel(node).orElse(Feature.HIGHEST_LEVEL) <= Feature.RESTORED_COPIES.level();
+        return context.life().get().tentative() && waitsForNobody(node);
     }
 
     private Optional<String> whyUpgrade() {

@@ -30,14 +30,14 @@ record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean 
      * Returns a copy with other voters that has the first right to campaign.
      *
      * @param others by member: the other copies, as far as they are known
-     * @param placement the latest version of the members that the registry knows
+     * @param comesFirst whether another copy comes before this one, see {@link #comesBefore}
      * @param mayStart whether a voter that has not told of its copy may still start
      */
-    Optional<RestoredCopy> rivalBefore(Map<NodeId, RestoredCopy> others, int placement, Predicate<NodeId> mayStart) {
+    Optional<RestoredCopy> rivalBefore(
+            Map<NodeId, RestoredCopy> others, Predicate<RestoredCopy> comesFirst, Predicate<NodeId> mayStart) {
         return others.values().stream()
-                .filter(other -> other.isRivalOf(this)
-                        && other.comesBefore(this, placement)
-                        && other.mightWin(this, others, mayStart))
+                .filter(other ->
+                        other.isRivalOf(this) && comesFirst.test(other) && other.mightWin(this, others, mayStart))
                 .findFirst();
     }
 
@@ -55,8 +55,12 @@ record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean 
         return Collections.disjoint(membership.electorates(), other.membership.electorates());
     }
 
-    /** The newer log comes first, unless the registry is from before its members, and could never manage them. */
-    private boolean comesBefore(RestoredCopy other, int placement) {
+    /**
+     * The newer log comes first, unless the registry is from before its members, and could never manage them.
+     *
+     * @param placement the latest version of the members that the registry knows
+     */
+    boolean comesBefore(RestoredCopy other, int placement) {
         if (!isHeld) {
             return true;
         }
@@ -66,7 +70,7 @@ record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean 
     }
 
     /** A voter that starts later may have any log. */
-    private boolean mightWin(RestoredCopy own, Map<NodeId, RestoredCopy> others, Predicate<NodeId> mayStart) {
+    boolean mightWin(RestoredCopy own, Map<NodeId, RestoredCopy> others, Predicate<NodeId> mayStart) {
         return canCampaign
                 && membership.hasQuorum(voter -> {
                     RestoredCopy copy = voter.equals(own.member) ? own : others.get(voter);

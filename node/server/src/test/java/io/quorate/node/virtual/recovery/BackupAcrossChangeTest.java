@@ -2,23 +2,32 @@
 package io.quorate.node.virtual.recovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.InspectedCluster;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.VirtualRecovery;
+import io.quorate.node.virtual.status.ReportRoundsTest;
+import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.ClusterStatus;
+import io.quorate.v1.ExplainResponse;
+import io.quorate.v1.Explanation;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -137,6 +146,170 @@ class BackupAcrossChangeTest {
         }
 
         assertOneHistory();
+    }
+
+    @Test
+    @DisplayName("gets no second leader from a replica that has left, although its node has not heard the registry")
+    void replicaThatHasLeft() {
+        cluster = VirtualCluster.started(5);
+        create(3);
+        moveTo(1, 2, 3);
+        // Without a leader of the registry, a node opens only the replicas that are in its snapshot.
+        for (long change = 0;
+                cluster.node(3).disk().list(Path.of("/data/groups/0")).stream()
+                        .noneMatch(file -> file.endsWith(".snapshot"));
+                change++) {
+            cluster.alter("t", TopicSettings.Change.NONE.with(TopicSetting.MAX_BATCH_BYTES, 10_000 + change), 0)
+                    .value();
+        }
+        backUp(cluster.node(2));
+        cluster.append(T0, EARLY);
+        nodes(1, 3).forEach(this::backUp);
+        moveTo(1, 2, 4);
+        nodes(4, 5).forEach(this::backUp);
+        adoptCopies();
+        cluster.network().dropTo((to, message) -> isRaft(message, 0, to, 3) || isRaft(message, 1, to, 2));
+        nodes(1, 2, 3, 5).forEach(VirtualNode::start);
+        cluster.run(5_000);
+
+        cluster.network().dropTo((to, message) -> isRaft(message, 0, to, 3));
+        cluster.network().split(nodes(1, 3), cluster.node(5));
+        cluster.node(4).start();
+        cluster.run(5_000);
+
+        assertEquals(
+                List.of(List.of(1, 2, 4)),
+                copiesOfPartition().stream()
+                        .filter(group -> group.role() == ClusterView.ReplicaRole.LEADER)
+                        .map(group -> group.voters().stream().sorted().toList())
+                        .toList());
+    }
+
+    private static boolean isRaft(PeerMessage message, long groupId, NodeId to, int node) {
+        return to.value() == node && message instanceof PeerMessage.ForGroup sent && sent.groupId() == groupId;
+    }
+
+    @Test
+    @DisplayName("goes on from the copies that need not wait for all, because they could forget a rival in a restart")
+    void majorityComesFirst() {
+        cluster = VirtualCluster.started(5);
+        create(1);
+        VirtualNode first = cluster.leader(T0);
+        backUp(first);
+        setReplicas(3);
+        List<VirtualNode> added = nodes(replicas().get(1), replicas().get(2));
+        List<VirtualNode> early =
+                cluster.all().stream().filter(node -> !added.contains(node)).toList();
+        early.stream().filter(node -> node != first).forEach(this::backUp);
+        moveTo(replicas().get(1), replicas().get(2), replicas().get(0));
+        cluster.append(T0, EARLY);
+        added.forEach(this::backUp);
+        adoptCopies();
+        early.forEach(VirtualNode::start);
+        cluster.run(5_000);
+
+        added.forEach(VirtualNode::start);
+
+        assertEquals(
+                2,
+                cluster.read(cluster.leader(T0), T0, VirtualCluster.from(0))
+                        .batches()
+                        .size());
+    }
+
+    @Test
+    @DisplayName("goes on from its only voter if an older copy lacks a voter that has given up its log")
+    void olderCopyWithoutVoters() {
+        cluster = VirtualCluster.started(5);
+        create(3);
+        List<VirtualNode> late = nodes(replicas().get(0), replicas().get(1));
+        List<VirtualNode> early =
+                cluster.all().stream().filter(node -> !late.contains(node)).toList();
+        early.forEach(this::backUp);
+        setReplicas(1);
+        late.forEach(this::backUp);
+        adoptCopies();
+        early.forEach(VirtualNode::start);
+        cluster.awaitReady();
+
+        late.forEach(VirtualNode::start);
+
+        assertEquals(late.get(0), cluster.leader(T0));
+    }
+
+    @Test
+    @DisplayName(
+            "waits for each node of an unfinished move, says so, and goes on when that node has an empty directory")
+    void unfinishedMove() {
+        cluster = VirtualCluster.started(4);
+        create(3);
+        moveTo(1, 2, 3);
+        cluster.network().dropTo((to, message) -> isRaft(message, 1, to, 4));
+        moveTo(1, 2, 4);
+        cluster.all().forEach(this::backUp);
+        adoptCopies();
+        cluster.network().drop((from, message) -> from.value() == 4 && message instanceof PeerMessage.Answer);
+        InspectedCluster inspected = new InspectedCluster(cluster, "1");
+        cluster.node(4).kill();
+        cluster.run(5_000);
+
+        String cure = "start nodes [4], with an empty directory if they have no copy";
+        String status = inspected
+                .<ClusterStatus>ask(inspected.inspector::status)
+                .value()
+                .toString();
+        assertTrue(status.contains("the restored copies of t/0 elect no leader") && status.contains(cure), status);
+        Explanation explained = explain(inspected);
+        assertEquals("t/0 has no leader, because its restored copies hold no election", explained.getSentence());
+        assertTrue(explained.getFindings(0).getRemedy().startsWith(cure), explained::toString);
+
+        cluster.node(4).loseDisk();
+        inspected.restart(cluster.node(4));
+        cluster.append(T0, EARLY);
+        cluster.run(1_000);
+        status = inspected
+                .<ClusterStatus>ask(inspected.inspector::status)
+                .value()
+                .toString();
+        assertFalse(status.contains("restored copies"), status);
+    }
+
+    @Test
+    @DisplayName("names a recovery if the registry has dropped the voters of all copies, and is served after it")
+    void votersAreGone() {
+        cluster = VirtualCluster.started(5);
+        create(3);
+        moveTo(1, 2, 3);
+        nodes(1, 4, 5).forEach(this::backUp);
+        moveTo(1, 4, 5);
+        nodes(2, 3).forEach(this::backUp);
+        adoptCopies();
+        nodes(4, 5, 1).forEach(node -> cluster.network().keepFromLeadingRegistry(node.id()));
+        InspectedCluster inspected = new InspectedCluster(cluster, "1");
+        cluster.run(3_000);
+
+        Explanation explained = explain(inspected);
+        assertTrue(explained.getFindings(0).getRemedy().contains("`quorate recover`"), explained::toString);
+
+        VirtualRecovery operator = new VirtualRecovery(cluster);
+        operator.stopAll();
+        cluster.all().forEach(node -> node.onAdmitted = sources -> {});
+        operator.recover(operator.planFrom(1, 2, 3, 4, 5), 1, 2, 3, 4, 5);
+        assertOneHistory();
+    }
+
+    private static Explanation explain(InspectedCluster inspected) {
+        return inspected
+                .<ExplainResponse>ask(answer -> inspected
+                        .inspector
+                        .explanations()
+                        .ofTopic("t", OptionalInt.empty(), ReportRoundsTest.EVERYTHING, answer))
+                .value()
+                .getExplanations(0);
+    }
+
+    private List<VirtualNode> nodes(Integer... ids) {
+        return Stream.of(ids).map(cluster::node).toList();
     }
 
     private void moveTo(Integer... nodes) {

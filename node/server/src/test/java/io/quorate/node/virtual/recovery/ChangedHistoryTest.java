@@ -148,6 +148,9 @@ class ChangedHistoryTest {
         cluster.leader(orders);
         late.start();
         cluster.awaitReady();
+        // A node is ready before its registry is current. Until then, a restored replica ignores its leader.
+        cluster.await("the late replica to follow", () -> late.api().view().localGroups().stream()
+                .anyMatch(group -> group.groupId() == groupId && group.highWatermark() == 4));
 
         assertEquals(4, marks(cluster.leader(orders), orders).highWatermark());
         assertEverywhere("HISTORY_CHANGED 2", lost);
