@@ -80,7 +80,7 @@ final class PlanExecution {
             // The node was started too early, and has met a survivor that has this plan.
             now.getLifeBuilder().clearSupersededBy().clearSupersedingLife();
         }
-        if (Survey.digest(now.build()).equals(self.getDigest())
+        if (Survey.matches(now.build(), self.getDigest())
                 && now.getLogsList().stream().allMatch(log -> log.getTerm() < life.generation())) {
             return;
         }

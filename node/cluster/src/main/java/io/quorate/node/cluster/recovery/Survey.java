@@ -76,6 +76,17 @@ final class Survey {
         }
     }
 
+    /** Whether a plan with this digest rests on the report. Of a group's two logs, earlier releases saw only the one in set-aside. */
+    static boolean matches(SurvivorReport report, ByteString digest) {
+        SortedMap<Long, SurveyedLog> lastOfEach = new TreeMap<>();
+        report.getLogsList().forEach(log -> lastOfEach.put(log.getGroupId(), log));
+        return digest.equals(digest(report))
+                || digest.equals(digest(report.toBuilder()
+                        .clearLogs()
+                        .addAllLogs(lastOfEach.values())
+                        .build()));
+    }
+
     /** Covers all that a start without a majority leaves as it is. A plan stays right while this is the same. */
     static ByteString digest(SurvivorReport report) {
         SurvivorReport.Builder stable =

@@ -2,11 +2,13 @@
 package io.quorate.node.cluster.recovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.internal.v1.PlannedGroup;
 import io.quorate.internal.v1.RecoveryPlan;
+import io.quorate.internal.v1.SurveyedLog;
 import io.quorate.internal.v1.SurvivorReport;
 import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.MetadataCodec;
@@ -77,6 +79,30 @@ class ReportsTest {
         assertEquals(40, plan.getGroups(0).getSourceNodeId());
         assertEquals(1 + 1_000, plan.getGroupsCount());
         assertEquals(Survey.digest(report(1, 801).build()), plan.getSurvivors(0).getDigest());
+    }
+
+    @Test
+    @DisplayName("with two logs of a group fit the plan of an earlier release, which saw only the one in set-aside")
+    void earlierRelease() {
+        SurveyedLog inUse = SurveyedLog.newBuilder()
+                .setGroupId(1)
+                .setLastIndex(2)
+                .setDamage("rot")
+                .build();
+        SurveyedLog setAside = SurveyedLog.newBuilder()
+                .setGroupId(1)
+                .setLastIndex(6)
+                .setSetAsideNumber(1)
+                .build();
+        SurvivorReport both =
+                SurvivorReport.newBuilder().addLogs(inUse).addLogs(setAside).build();
+
+        assertTrue(Survey.matches(both, Survey.digest(both)));
+        assertTrue(Survey.matches(
+                both, Survey.digest(both.toBuilder().removeLogs(0).build())));
+        assertFalse(Survey.matches(
+                both, Survey.digest(both.toBuilder().removeLogs(1).build())));
+        assertFalse(Survey.matches(both.toBuilder().removeLogs(0).build(), Survey.digest(both)));
     }
 
     @Test
