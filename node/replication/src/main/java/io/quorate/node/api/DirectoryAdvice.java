@@ -160,10 +160,17 @@ public final class DirectoryAdvice {
     /** Reads one of those two warnings. Empty for another one, or if it names all its partitions, and this is none of them. */
     public static Optional<HeldElection> heldElectionOf(String partition, String warning) {
         Matcher parts = HELD_ELECTION.matcher(warning);
-        return parts.matches()
-                        && (parts.group(2) != null || (", " + parts.group(1) + ",").contains(", " + partition + ","))
-                ? Optional.of(new HeldElection(parts.group(3), parts.group(4)))
-                : Optional.empty();
+        if (!parts.matches()) {
+            return Optional.empty();
+        }
+        if ((", " + parts.group(1) + ",").contains(", " + partition + ",")) {
+            return Optional.of(new HeldElection(parts.group(3), parts.group(4)));
+        }
+        // The cure of the named partitions could cost this one its records.
+        return Optional.ofNullable(parts.group(2))
+                .map(more -> new HeldElection(
+                        "they may wait for other copies, as those of other partitions do",
+                        "start all nodes; `quorate cluster status` then warns of the partitions that still wait"));
     }
 
     private static String names(List<String> partitions) {
