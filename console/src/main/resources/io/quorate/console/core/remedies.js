@@ -21,7 +21,7 @@ const SECTIONS = {
   'docs/guides/troubleshooting.md#a-full-disk': ['disk-full', 'disk-low'],
   'docs/guides/troubleshooting.md#a-disk-that-hangs': ['disk-stalled'],
   'docs/guides/operations.md#throughput': ['disk-saturated'],
-  'docs/guides/troubleshooting.md#a-damaged-replica': ['replica-failed', 'replica-quarantined', 'replica-not-open'],
+  'docs/guides/troubleshooting.md#a-damaged-replica': ['replica-damaged', 'replica-failed', 'replica-quarantined', 'replica-not-open'],
   'docs/guides/troubleshooting.md#a-follower-lags': ['follower-lags'],
   'docs/guides/troubleshooting.md#a-node-is-overloaded': ['requests-refused'],
   'docs/guides/troubleshooting.md#leaders-change-often': ['leaders-change-often'],

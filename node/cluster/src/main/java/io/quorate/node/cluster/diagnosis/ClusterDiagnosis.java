@@ -88,6 +88,8 @@ public final class ClusterDiagnosis {
         String all =
                 problems.stream().map(problem -> problem.finding().sentence()).collect(Collectors.joining("; "));
         String served = features.stream().anyMatch(feature -> feature.hasUnreadableRecords(cluster))
+                        || cluster.partitions().stream()
+                                .anyMatch(group -> group.damagedBases().contains(group.leaderId()))
                 ? "all else is served"
                 : "everything is served";
         return problems.stream().anyMatch(problem -> problem.finding().severity() == Severity.OUTAGE)
@@ -293,6 +295,13 @@ public final class ClusterDiagnosis {
                             "the log of " + group.name() + " on node " + node
                                     + " is damaged, its replica is quarantined: " + why,
                             ReplicaDiagnosis.afterDamage(group, node))));
+            group.damagedBases()
+                    .forEach(node -> found.add(ofReplica(
+                            group,
+                            node,
+                            Cause.REPLICA_DAMAGED,
+                            "the replica of " + group.name() + " on node " + node + ReplicaDiagnosis.HAS_DAMAGED_BASE,
+                            ReplicaDiagnosis.afterDamagedBase(group, node))));
         }
         found.stream().limit(limit).forEach(problems::add);
         if (found.size() > limit) {

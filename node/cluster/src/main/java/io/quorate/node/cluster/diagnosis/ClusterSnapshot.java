@@ -6,6 +6,7 @@ import io.quorate.node.api.KafkaAddresses;
 import io.quorate.node.cluster.metadata.ListenerCodec;
 import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.v1.Clock;
+import io.quorate.v1.CompactionObstacle;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Disk;
 import io.quorate.v1.DiskSpace;
@@ -108,6 +109,7 @@ public record ClusterSnapshot(
      * @param voters            a replica that still joins has no vote, and one that leaves may still have it
      * @param failures          by node: why its replica has failed
      * @param quarantined       by node: the damage of its log, and the progress of the repair
+     * @param damagedBases      the live replicas whose base is not whole
      * @param highWatermark     first offset that is not yet committed; empty if no replica answered
      * @param moving            which replicas are on the move, as text; empty if none is
      * @param uncommittedMillis how long entries have waited at the leader while none was committed; 0 if none waits
@@ -126,6 +128,7 @@ public record ClusterSnapshot(
             Voters voters,
             Map<Integer, String> failures,
             Map<Integer, String> quarantined,
+            List<Integer> damagedBases,
             OptionalLong highWatermark,
             String moving,
             long uncommittedMillis,
@@ -580,10 +583,14 @@ public record ClusterSnapshot(
             OptionalLong highestMark = OptionalLong.empty();
             Group leader = Group.getDefaultInstance();
             Set<Integer> empty = new TreeSet<>();
+            Set<Integer> damaged = new TreeSet<>();
             for (Reported each : reported.getOrDefault(groupId, List.of())) {
                 Group local = each.replica();
                 if (local.getLastIndex() == 0) {
                     empty.add(each.nodeId());
+                }
+                if (local.getCompaction().getObstacle() == CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED) {
+                    damaged.add(each.nodeId());
                 }
                 long mark = local.getHighWatermark();
                 if (local.getRole() == ReplicaRole.REPLICA_ROLE_FAILED) {
@@ -628,6 +635,7 @@ public record ClusterSnapshot(
                     areVotersUnknown ? new Voters(voters.able(), voters.able()) : voters,
                     failures,
                     quarantined,
+                    live.stream().filter(damaged::contains).toList(),
                     leaderMark.isPresent() ? leaderMark : highestMark,
                     moving(partition),
                     leader.getUncommittedMs(),

@@ -44,6 +44,8 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         DISK_SATURATED,
         REPLICA_FAILED,
         REPLICA_QUARANTINED,
+        /** Its base is not whole, but it votes and takes appends. */
+        REPLICA_DAMAGED,
         REPLICA_NOT_OPEN,
         NODE_LOST_ITS_DISK,
         /** No other node hears the node. */

@@ -21,6 +21,8 @@ import java.util.Optional;
 
 /** Finds the problems of one replica, and of its node, disk and clock. */
 final class ReplicaDiagnosis {
+    static final String HAS_DAMAGED_BASE = " has a damaged or missing pack or manifest";
+
     /** With larger operations, the usual volumes of clouds run out of bytes first: gp3 has 125 MiB/s for 3,000 of them. */
     private static final long LARGE_OPERATION_BYTES = 40 << 10;
 
@@ -101,6 +103,14 @@ final class ReplicaDiagnosis {
                     List.of(),
                     "ask again in a second: it may have to read its log first");
         }
+        if (group.damagedBases().contains(node)) {
+            findings.add(
+                    Cause.REPLICA_DAMAGED,
+                    Severity.WARNING,
+                    "the replica on node " + node + HAS_DAMAGED_BASE + ", and cannot serve the records in it",
+                    List.of(),
+                    afterDamagedBase(group, node));
+        }
         partition.disk(node).ifPresent(disk -> addDisk(node, disk));
         Optional.ofNullable(evidence.answers().get(node))
                 .map(DescribeClusterResponse::getDisk)
@@ -119,6 +129,12 @@ final class ReplicaDiagnosis {
                         ? "no other replica can repair it, so waiting does not help;"
                         : "wait for the repair; if it happens again,")
                 + " check the disk of node " + node;
+    }
+
+    static String afterDamagedBase(GroupView group, int node) {
+        return "keep all replicas up, and wait for the repair from them or the archive, which may need compaction=on and"
+                + " take min.compaction.lag.ms; if no copy is intact, `quorate topic accept-loss "
+                + ShellWords.name(group.name()) + "` gives up the damaged part; check the disk of node " + node;
     }
 
     private void addClock(int node, String fault) {

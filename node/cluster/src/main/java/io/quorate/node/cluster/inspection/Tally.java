@@ -104,7 +104,8 @@ final class Tally {
                 .filter(view -> !view.isServed()
                         || view.isUnderReplicated()
                         || !view.failures().isEmpty()
-                        || !view.quarantined().isEmpty())
+                        || !view.quarantined().isEmpty()
+                        || !view.damagedBases().isEmpty())
                 .toList();
         singleCopies = SingleCopies.warning(cluster);
         withCompactionOff =

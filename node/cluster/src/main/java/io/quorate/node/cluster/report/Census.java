@@ -11,6 +11,7 @@ import io.quorate.node.replication.hosting.ReplicaFacts;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.NodeId;
+import io.quorate.v1.CompactionObstacle;
 import io.quorate.v1.Group;
 import io.quorate.v1.Topic;
 import java.util.ArrayList;
@@ -91,26 +92,42 @@ final class Census {
         int[] leaders = {0};
         int[] texts = {0};
         Consumer<Long> look = groupId -> {
-            Optional<ReplicaFacts> sound = node.reports().facts(groupId).filter(Census::isSound);
+            Optional<ReplicaFacts> facts = node.reports().facts(groupId);
+            Optional<ReplicaFacts> sound = facts.filter(Census::isSound);
+            Optional<Group> trouble = Optional.empty();
             if (sound.isEmpty()) {
-                node.reports().view(groupId).ifPresent(view -> {
-                    Group whole = ViewCodec.toProto(view);
-                    boolean named = !view.failure().isEmpty() && texts[0]++ < MAX_FAILURE_TEXTS;
-                    troubled.add(Group.newBuilder()
-                            .setGroupId(groupId)
-                            .setRole(whole.getRole())
-                            .setLastIndex(whole.getLastIndex())
-                            .setUncommittedMs(whole.getUncommittedMs())
-                            .setFailure(
-                                    named || view.failure().isEmpty() ? view.failure() : "`quorate explain` says why")
-                            .build());
-                });
+                trouble = inBrief(groupId, texts);
             } else if (sound.get().raft().leads()) {
                 leaders[0]++;
-                weakened(groupId, sound.get().raft()).ifPresent(troubled::add);
+                trouble = weakened(groupId, sound.get().raft());
             }
+            if (facts.isPresent() && !facts.get().hasWholeBase()) {
+                trouble = trouble.or(() -> inBrief(groupId, texts)).map(Census::withDamagedBase);
+            }
+            trouble.ifPresent(troubled::add);
         };
         Slices.each(loop, node.reports().groupIds(), look, () -> then.accept(new Roles(troubled, leaders[0])));
+    }
+
+    /** @param texts counts the failures so far */
+    private Optional<Group> inBrief(long groupId, int[] texts) {
+        return node.reports().view(groupId).map(view -> {
+            Group whole = ViewCodec.toProto(view);
+            boolean named = !view.failure().isEmpty() && texts[0]++ < MAX_FAILURE_TEXTS;
+            return Group.newBuilder()
+                    .setGroupId(groupId)
+                    .setRole(whole.getRole())
+                    .setLastIndex(whole.getLastIndex())
+                    .setUncommittedMs(whole.getUncommittedMs())
+                    .setFailure(named || view.failure().isEmpty() ? view.failure() : "`quorate explain` says why")
+                    .build();
+        });
+    }
+
+    private static Group withDamagedBase(Group replica) {
+        Group.Builder group = replica.toBuilder();
+        group.getCompactionBuilder().setObstacle(CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED);
+        return group.build();
     }
 
     /** Only the leader knows if the voters are not the wanted ones, or if a follower lags whose node is heard. */

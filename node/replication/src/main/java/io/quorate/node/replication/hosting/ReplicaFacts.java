@@ -16,6 +16,7 @@ import java.util.Optional;
  *
  * @param isReadyLeader whether it leads, and has applied the entries of earlier leaders
  * @param isStuck whether it gets entries that this release cannot read
+ * @param hasWholeBase whether no damage of its base is known
  * @param uncommittedMillis for how long entries have waited without a commit
  * @param able on a leader: the members that have a fit disk and keep up, which may include this one
  */
@@ -25,6 +26,7 @@ public record ReplicaFacts(
         long appliedIndex,
         boolean isReadyLeader,
         boolean isStuck,
+        boolean hasWholeBase,
         long uncommittedMillis,
         List<NodeId> able) {
     /** Empty unless the replica runs. */
@@ -50,6 +52,7 @@ public record ReplicaFacts(
                 replica.appliedIndex(),
                 replica.isReadyLeader(),
                 replica.health().isStuck(),
+                replica.base().isWhole(),
                 (long) core.ticksWithoutCommit() * disk.tickMillis(),
                 List.copyOf(able)));
     }

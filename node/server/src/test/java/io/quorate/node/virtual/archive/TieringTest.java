@@ -17,10 +17,12 @@ import io.quorate.node.api.TierStatus;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.server.features.Plugins;
 import io.quorate.node.virtual.ArchivedCluster;
 import io.quorate.node.virtual.CompactedTopic;
 import io.quorate.node.virtual.KeyedTopic;
@@ -630,6 +632,8 @@ class TieringTest {
                         .compaction(topic.groupId)
                         .orElseThrow()
                         .obstacle());
+        String damaged = "table/0 on node " + ahead.id().value() + " has a damaged or missing pack or manifest";
+        assertTrue(health().startsWith("degraded") && health().contains(damaged), this::health);
 
         cluster.run(40_000);
         awaitAllLocal();
@@ -643,6 +647,11 @@ class TieringTest {
                         .compaction(topic.groupId)
                         .orElseThrow()
                         .obstacle());
+        assertTrue(health().startsWith("healthy"), this::health);
+    }
+
+    private String health() {
+        return Health.of(CheckedBucket.statusOf(cluster), Plugins.DIAGNOSES).sentence();
     }
 
     @Test

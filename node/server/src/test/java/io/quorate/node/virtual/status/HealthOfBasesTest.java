@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.status;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.cluster.diagnosis.Finding;
+import io.quorate.node.cluster.diagnosis.Health;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
+import io.quorate.node.cluster.report.ViewCodec;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.server.features.Plugins;
+import io.quorate.node.virtual.CompactedTopic;
+import io.quorate.node.virtual.InspectedCluster;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.v1.ClusterStatus;
+import io.quorate.v1.DescribeClusterResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@DisplayName("A replica whose base is not whole")
+class HealthOfBasesTest {
+    private final InspectedCluster inspected = new InspectedCluster();
+    private final VirtualCluster cluster = inspected.cluster;
+
+    @ParameterizedTest(name = "{0} of the {1}, compaction {2}")
+    @CsvSource({
+        "manifest, follower, on",
+        "pack, follower, on",
+        "pack, follower, off",
+        "pack, leader, on",
+        "pack, leader, off"
+    })
+    @DisplayName("is named by the status and the explanation until it is mended")
+    void degradesUntilMended(String file, String role, String compaction) {
+        cluster.run(5_000);
+        CompactedTopic topic = new CompactedTopic(cluster, CompactedTopic.EAGER);
+        topic.overwrite(100, 1);
+        topic.awaitCompacted();
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.COMPACTION, compaction), 0)
+                .value();
+        boolean leads = role.equals("leader");
+        VirtualNode victim = leads ? topic.leader() : topic.follower();
+        Manifest manifest = topic.base(victim).manifest();
+        Path path = topic.baseDirectory()
+                .resolve(
+                        file.equals("pack")
+                                ? manifest.packs().get(0).name()
+                                : manifest.file().name());
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.BasePiece);
+
+        if (leads) {
+            victim.disk().corrupt(path, 30_000, 0xff);
+            cluster.read(victim, CompactedTopic.TABLE, VirtualCluster.from(0));
+            cluster.run(1_000);
+            assertEquals(victim, topic.leader());
+        } else {
+            victim.kill();
+            victim.disk().lose(path);
+            inspected.restart(victim);
+            cluster.run(5_000);
+        }
+
+        int node = victim.id().value();
+        assertStatus("degraded: the replica of table/0 on node " + node + " has a damaged or missing pack or manifest; "
+                + (leads ? "all else" : "everything") + " is served");
+        assertTrue(status().getFindings(0).getRemedy().contains("`quorate topic accept-loss table/0`"));
+        assertEquals(
+                List.of("the replica on node " + node
+                        + " has a damaged or missing pack or manifest, and cannot serve the records in it"),
+                explain().findings().stream()
+                        .filter(found -> found.cause() == Finding.Cause.REPLICA_DAMAGED)
+                        .map(Finding::sentence)
+                        .toList());
+
+        cluster.network().drop((from, message) -> false);
+        topic.await("the repair", () -> topic.base(victim).isWhole());
+        cluster.run(5_000);
+        assertStatus("healthy: all 3 nodes are up, everything has a leader and all its replicas");
+        assertTrue(explain().isWell(), () -> explain().toString());
+    }
+
+    /** A node gets only the replicas that are in trouble, and the command line gets all. */
+    private void assertStatus(String sentence) {
+        assertEquals(
+                sentence,
+                Health.of(ClusterSnapshot.of(views().values()), Plugins.DIAGNOSES)
+                        .sentence());
+        assertEquals(sentence, status().getSentence());
+    }
+
+    private ClusterStatus status() {
+        return inspected.<ClusterStatus>ask(inspected.inspector::status).value();
+    }
+
+    private Explanation explain() {
+        return TopicDiagnosis.of(
+                        new Evidence(views(), Map.of(), Set.of(), Plugins.DIAGNOSES), "table", OptionalInt.of(0))
+                .get(0);
+    }
+
+    private Map<Integer, DescribeClusterResponse> views() {
+        Map<Integer, DescribeClusterResponse> views = new TreeMap<>();
+        cluster.running()
+                .forEach(node -> views.put(
+                        node.id().value(), ViewCodec.toProto(node.api().view(), "1", "")));
+        return views;
+    }
+}
