@@ -679,7 +679,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         }
         LogEntry entry = present.at(id.index());
         return givenUp.has(groupId, entry.baseOffset(), entry.nextOffset())
-                || givenUp.mayHaveLostAt(groupId, entry.baseOffset());
+                || givenUp.mayHaveLostAt(groupId, entry.baseOffset(), 0);
     }
 
     /** The substitute of a lost entry has no stamp if it begins a segment, so a cut may end before it. */

@@ -36,6 +36,7 @@ import io.quorate.sim.time.VirtualExecutor;
 import io.quorate.sim.time.VirtualLoop;
 import io.quorate.sim.time.VirtualTime;
 import io.quorate.v1.ClusterStatus;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -76,6 +77,7 @@ public final class UncheckedNode implements Machine {
     private final SimulatedNetwork network;
     private final NodeClock clock;
     private final Prng prng;
+    private final List<Runnable> whenDown = new ArrayList<>();
 
     private NodeSettings settings;
     private GroupSettings groups = GROUPS;
@@ -292,12 +294,19 @@ public final class UncheckedNode implements Machine {
         });
     }
 
+    /** Runs the task when the present process ends. */
+    public void whenDown(Runnable task) {
+        whenDown.add(task);
+    }
+
     /** Kills the process, if there is one. The power may fail too. */
     public void crash() {
         if (runtime != null) {
             Objects.requireNonNull(threads).kill();
             runtime = null;
             diskHangs = false;
+            whenDown.forEach(Runnable::run);
+            whenDown.clear();
             network.died(id());
             if (prng.nextInt(2) == 0) {
                 disk.crash();

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.queue;
 
+import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.transaction.Marker;
 import io.quorate.raft.log.LogEntry;
@@ -19,8 +20,10 @@ final class SourceRecords {
     /**
      * @param notBeforeMillis since the start of the run; 0 without a schedule
      * @param beganMoment that of the entry which began its transaction; the highest value without a transaction
+     * @param writtenMoment that of its entry; 0 if it stands for a lost record
      */
-    record Source(@Nullable String key, @Nullable String value, long notBeforeMillis, long beganMoment) {}
+    record Source(
+            @Nullable String key, @Nullable String value, long notBeforeMillis, long beganMoment, long writtenMoment) {}
 
     private record Open(long number, long moment, BitSet offsets) {}
 
@@ -42,7 +45,8 @@ final class SourceRecords {
         }
     }
 
-    void add(LogEntry entry) {
+    void add(LogEntry entry, long moment) {
+        long writtenMoment = LossMarker.isOne(entry) ? 0 : moment;
         Open open = openByProducer.get(
                 BatchHeader.read(entry.payload().array(), entry.payload().arrayOffset())
                         .producerId());
@@ -51,8 +55,12 @@ final class SourceRecords {
             long notBefore = record.headers().startsWith(schedule)
                     ? Long.parseLong(record.headers().substring(schedule.length())) - NodeClock.START_MILLIS
                     : 0;
-            byOffset.add(
-                    new Source(record.key(), record.value(), notBefore, open == null ? Long.MAX_VALUE : open.moment()));
+            byOffset.add(new Source(
+                    record.key(),
+                    record.value(),
+                    notBefore,
+                    open == null ? Long.MAX_VALUE : open.moment(),
+                    writtenMoment));
             if (record.key() != null) {
                 lastByKey.put(record.key(), record.offset());
             }

@@ -78,7 +78,7 @@ final class ClusterClients {
                 partition,
                 partition.groupId(),
                 earlier);
-        PartitionClients clients = new PartitionClients(partition, cluster.prng.split());
+        PartitionClients clients = new PartitionClients(partition, cluster.givenUp, cluster.prng.split());
         return new Users(clients, new GroupReader(cluster, clients, transactions));
     }
 
@@ -238,18 +238,22 @@ final class ClusterClients {
         for (UncheckedNode holder : cluster.holdersOf(clients.partition())) {
             log = clients.readAll(cluster, List.of(holder));
             clients.history().checkKept(promised, log, clients.horizon());
-            checkMarkers(clients.partition(), log);
+            checkMarkers(clients, log);
         }
         return log;
     }
 
     /** A marker counts as the record at its offset, so it may stand only where the operator has accepted a loss. */
-    void checkMarkers(TopicPartition partition, List<StoredBatch> log) {
+    void checkMarkers(PartitionClients clients, List<StoredBatch> log) {
+        TopicPartition partition = clients.partition();
         log.stream()
                 .filter(KeyedRecords::isLoss)
                 .forEach(marker -> Violation.require(
                         LongStream.range(marker.baseOffset(), marker.nextOffset())
-                                .allMatch(offset -> cluster.givenUp.mayHaveLostAt(partition.groupId(), offset)),
+                                .allMatch(offset -> cluster.givenUp.mayHaveLostAt(
+                                        partition.groupId(),
+                                        offset,
+                                        clients.history().sentMoment(offset))),
                         Invariant.GIVEN_UP_ONLY_WHEN_LOST,
                         "%s has empty records from offset %d to %d, and nobody has accepted the loss of all of them",
                         partition,

@@ -204,21 +204,27 @@ final class Commands {
                 .map(UncheckedNode::id)
                 .collect(Collectors.toCollection(TreeSet::new));
         this.<LostRecords>send("accept the loss of " + partition, RareState.OPERATOR_ACCEPTED_LOSS, (node, answer) -> {
-            Consumer<Result<LostRecords>> noteOutcome = onLossAsked(cluster.givenUp, partition.groupId());
+            GivenUp.Request request = cluster.givenUp.onAsked(partition.groupId());
+            cluster.up().stream()
+                    .filter(machine -> machine.api().equals(node))
+                    .findFirst()
+                    .orElseThrow()
+                    .whenDown(request.onEnd());
             node.acceptLoss(partition, gone, result -> {
-                noteOutcome.accept(result);
+                noteAnswer(request, result);
                 result.ifOkOrElse(lost -> {}, refusal -> noteAdvice(partition, refusal.message()));
                 answer.accept(result);
             });
         });
     }
 
-    /** The result takes the node's answer. An observer hears of an accepted loss, and a refusal says if it leaves a doubt. */
-    static Consumer<Result<LostRecords>> onLossAsked(GivenUp givenUp, long groupId) {
-        Runnable endDoubt = givenUp.onAsked(groupId);
-        return result -> result.ifOkOrElse(lost -> endDoubt.run(), refusal -> {
-            if (!refusal.message().contains("may have been given up already")) {
-                endDoubt.run();
+    /** An observer hears of an accepted loss, and a refusal says if it leaves a doubt. */
+    static void noteAnswer(GivenUp.Request request, Result<LostRecords> result) {
+        result.ifOkOrElse(lost -> request.onOutcome().run(), refusal -> {
+            if (refusal.message().contains("may have been given up already")) {
+                request.onEnd().run();
+            } else {
+                request.onOutcome().run();
             }
         });
     }

@@ -18,6 +18,7 @@ import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
+import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.UncheckedNode;
@@ -42,6 +43,7 @@ final class PartitionClients {
     private static final int PAUSES_ONE_IN = 30;
 
     private final TopicPartition partition;
+    private final GivenUp givenUp;
     private final Prng prng;
     private final PartitionHistory history;
 
@@ -58,7 +60,8 @@ final class PartitionClients {
     private long sequence;
     private @Nullable Payload pending;
 
-    PartitionClients(TopicPartition partition, Prng prng) {
+    PartitionClients(TopicPartition partition, GivenUp givenUp, Prng prng) {
+        this.givenUp = givenUp;
         this.partition = partition;
         this.prng = prng;
         history = new PartitionHistory(partition);
@@ -111,12 +114,14 @@ final class PartitionClients {
 
     private void send(AppendTarget leader, Payload batch) {
         Runnable appended = history.beforeAppend(batch);
+        long sentMoment = givenUp.moment();
         leader.append(batch, new AppendListener() {
             @Override
             public void onCommitted(long offset, long generation, boolean isDuplicate) {
                 history.onAcknowledged(offset, isDuplicate ? 0 : generation, batch);
                 acknowledged++;
                 if (!isDuplicate) {
+                    history.onAppended(offset, generation, sentMoment);
                     appended.run();
                 }
                 if (Objects.equals(batch, pending)) {

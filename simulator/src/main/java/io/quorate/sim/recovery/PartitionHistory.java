@@ -22,6 +22,9 @@ import java.util.TreeMap;
 final class PartitionHistory {
     private record Name(long offset, long generation) {}
 
+    /** @param sentMoment that of the request which has appended the record */
+    private record Append(long generation, long sentMoment) {}
+
     private final TopicPartition partition;
     private final Map<Name, Payload> named = new LinkedHashMap<>();
 
@@ -30,6 +33,9 @@ final class PartitionHistory {
 
     /** By offset: the acknowledged records that this life must have. */
     private final SortedMap<Long, Payload> promised = new TreeMap<>();
+
+    /** By offset: the records that the writer has appended in this life. */
+    private final Map<Long, Append> appends = new TreeMap<>();
 
     /** The records of the transactions that this life has committed, until a record follows their commit in the log. */
     private final List<Payload> lastCommitted = new ArrayList<>();
@@ -60,6 +66,17 @@ final class PartitionHistory {
     void onAcknowledged(long offset, long generation, Payload batch) {
         onServed(offset, generation, batch);
         promised.put(offset, batch);
+    }
+
+    /** A request has appended a record, and has not found it as a duplicate. */
+    void onAppended(long offset, long generation, long sentMoment) {
+        appends.put(offset, new Append(generation, sentMoment));
+    }
+
+    /** The moment at which the record at this offset was sent; 0 unless the writer has appended it in this life. */
+    long sentMoment(long offset) {
+        Append append = appends.get(offset);
+        return append == null ? 0 : append.sentMoment();
     }
 
     void onCommitted(Payload batch) {
@@ -156,6 +173,7 @@ final class PartitionHistory {
     /** Begins a life that must have only these records. */
     void goBackTo(SortedMap<Long, Payload> kept) {
         life++;
+        appends.clear();
         lastCommitted.clear();
         promised.clear();
         promised.putAll(kept);

@@ -223,7 +223,7 @@ public final class QueueRun {
         WrittenTransaction transaction = new WrittenTransaction(label, producer);
         Payload batch = Payload.wrap(drawBatch().build(producer.id(), producer.epoch(), 0));
         transaction.parts.add(new WrittenTransaction.Part(
-                new PartitionClients(cluster.any(partitions), prng), batch, cluster.givenUp));
+                new PartitionClients(cluster.any(partitions), cluster.givenUp, prng), batch, cluster.givenUp));
         return transaction;
     }
 

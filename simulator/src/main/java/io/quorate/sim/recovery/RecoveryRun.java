@@ -163,7 +163,10 @@ public final class RecoveryRun {
     private void addClients(ClusterView.TopicView topic) {
         for (int number = 0; number < topic.partitions().size(); number++) {
             long groupId = topic.partitions().get(number).groupId();
-            clients.put(groupId, new PartitionClients(new TopicPartition(topic.name(), number, groupId), prng.split()));
+            clients.put(
+                    groupId,
+                    new PartitionClients(
+                            new TopicPartition(topic.name(), number, groupId), cluster.givenUp, prng.split()));
         }
     }
 

@@ -23,6 +23,7 @@ import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.Payload;
+import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.scenario.SimulationOptions;
@@ -33,7 +34,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -48,7 +48,7 @@ class OperatorCheckersTest {
     private final UncheckedCluster cluster = new UncheckedCluster(
             new Prng(2), SimulationOptions.draw(new Prng(1), Set.of()), 3, 3, false, new Timeline(false));
     private final PartitionClients clients =
-            new PartitionClients(new TopicPartition(KeyedRecords.topic(0), 0, GROUP), new Prng(3));
+            new PartitionClients(new TopicPartition(KeyedRecords.topic(0), 0, GROUP), cluster.givenUp, new Prng(3));
     private final GroupReader group =
             new GroupReader(cluster, clients, new TransactionClients(cluster, false, List::of));
 
@@ -149,12 +149,13 @@ class OperatorCheckersTest {
     @DisplayName("excuse nothing for a request to accept a loss that was refused, unless the refusal leaves a doubt")
     void refusedRequest() {
         beginBesideDamage();
-        Commands.onLossAsked(cluster.givenUp, GROUP).accept(refusal("the replica is not damaged"));
+        Commands.noteAnswer(cluster.givenUp.onAsked(GROUP), refusal("the replica is not damaged"));
         assertBreaks(Invariant.ALL_OR_NONE, () -> compare("ab a- ab"));
         assertFalse(cluster.givenUp.mayHaveLost(GROUP));
 
-        Commands.onLossAsked(cluster.givenUp, GROUP)
-                .accept(refusal("the replica has stopped; the damaged records may have been given up already"));
+        Commands.noteAnswer(
+                cluster.givenUp.onAsked(GROUP),
+                refusal("the replica has stopped; the damaged records may have been given up already"));
 
         assertEquals(2, compare("ab a- ab"));
     }
@@ -163,11 +164,11 @@ class OperatorCheckersTest {
     @DisplayName("excuse a transaction that began while a request to accept a loss was under way, once that succeeds")
     void overtakenRequest() {
         cluster.givenUp.onDamaged(GROUP);
-        Consumer<Result<LostRecords>> answer = Commands.onLossAsked(cluster.givenUp, GROUP);
+        GivenUp.Request request = cluster.givenUp.onAsked(GROUP);
         beginBesideDamage();
 
         cluster.givenUp.onAccepted(GROUP, new LostRecords(0, 0));
-        answer.accept(new Result.Ok<>(new LostRecords(0, 0)));
+        Commands.noteAnswer(request, new Result.Ok<>(new LostRecords(0, 0)));
 
         assertEquals(2, compare("ab a- ab"));
     }
@@ -189,18 +190,36 @@ class OperatorCheckersTest {
     @DisplayName("let a damaged partition serve empty records only at offsets whose loss was accepted, or is in doubt")
     void markerWithoutAcceptance() {
         ClusterClients all = new ClusterClients(cluster, false);
-        TopicPartition partition = clients.partition();
         cluster.givenUp.onDamaged(GROUP);
-        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(partition, List.of(loss(1))));
+        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(clients, List.of(loss(1))));
 
         cluster.givenUp.onAccepted(GROUP, new LostRecords(1, 2));
 
-        all.checkMarkers(partition, List.of(batch(0, "a"), loss(1)));
-        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(partition, List.of(loss(2))));
+        all.checkMarkers(clients, List.of(batch(0, "a"), loss(1)));
+        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(clients, List.of(loss(2))));
 
         cluster.givenUp.onAsked(GROUP);
 
-        all.checkMarkers(partition, List.of(loss(2)));
+        all.checkMarkers(clients, List.of(loss(2)));
+    }
+
+    @Test
+    @DisplayName("let a request in doubt excuse no empty record in the place of one that was sent after its end")
+    void markerAfterRequest() {
+        ClusterClients all = new ClusterClients(cluster, false);
+        cluster.givenUp.onDamaged(GROUP);
+        GivenUp.Request request = cluster.givenUp.onAsked(GROUP);
+        clients.history().onAppended(0, 1, cluster.givenUp.moment());
+        Commands.noteAnswer(request, refusal("the damaged records may have been given up already"));
+        clients.history().onAppended(2, 1, cluster.givenUp.moment());
+
+        all.checkMarkers(clients, List.of(loss(0), loss(1)));
+        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(clients, List.of(loss(2))));
+
+        // The next life may go on from the copy that got the request.
+        clients.history().goBackTo(clients.history().promised());
+
+        all.checkMarkers(clients, List.of(loss(2)));
     }
 
     @Test
