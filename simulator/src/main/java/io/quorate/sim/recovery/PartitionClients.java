@@ -152,9 +152,13 @@ final class PartitionClients {
         int before = seen.size();
         read(node, position(), 0, ReadConsistency.LOCAL, result -> {
             if (result instanceof Result.Ok<List<StoredBatch>> more && seen.size() == before) {
-                seen.addAll(more.value());
+                onSeen(more.value());
             }
         });
+    }
+
+    void onSeen(List<StoredBatch> batches) {
+        seen.addAll(batches);
     }
 
     /** Where the reader goes on. */
@@ -279,9 +283,8 @@ final class PartitionClients {
                         .isEmpty());
         boolean isUnchanged = seen.stream()
                 .allMatch(entry -> entry.equals(stored.get(entry.baseOffset())) || isSurelyCompacted(entry, stored));
-        // A trim or compaction can hide on which side of a break the reader was. Without a break, they excuse no
-        // warning.
-        boolean hasHadBreak = history.life() > 0 || Breaks.lieBetween(0, generation);
+        // A trim or compaction can hide on which side of a break the reader was. That takes a break after its record.
+        boolean hasHadBreak = (history.life() > 0 || Breaks.lieBetween(0, generation)) && !isAfterAllBreaks(generation);
         Violation.require(
                 isWarned ? hasHadBreak && (!isUnchanged || first > 0) : !hasLost,
                 Invariant.READER_IS_WARNED,
@@ -289,6 +292,17 @@ final class PartitionClients {
                 partition,
                 position(),
                 isWarned ? "is warned without a reason" : "crosses a break unwarned");
+    }
+
+    /** The generations alone do not tell, because those of two lives may lie close together. */
+    private boolean isAfterAllBreaks(long generation) {
+        if (seen.isEmpty()) {
+            return false;
+        }
+        StoredBatch last = seen.get(seen.size() - 1);
+        return history.hasAppended(last)
+                && !Breaks.lieBetween(last.generation(), generation)
+                && !givenUp.mayHaveLostSince(partition.groupId(), history.sentMoment(last.baseOffset()));
     }
 
     /** The record is gone, and the one before its place does not show that another history has given its offset again. */

@@ -79,6 +79,12 @@ final class PartitionHistory {
         return append == null ? 0 : append.sentMoment();
     }
 
+    /** Whether the writer has appended this very record in this life. */
+    boolean hasAppended(StoredBatch entry) {
+        Append append = appends.get(entry.baseOffset());
+        return append != null && append.generation() == entry.generation() && hasServed(entry);
+    }
+
     void onCommitted(Payload batch) {
         lastCommitted.add(batch);
     }

@@ -233,6 +233,26 @@ class OperatorCheckersTest {
     }
 
     @Test
+    @DisplayName("let a trim excuse no warning of a reader whose last record came after all breaks")
+    void warningAfterBreak() {
+        long generation = 7 + Breaks.JUMP;
+        StoredBatch last = new StoredBatch(0, 1, 1, generation, 1, batch(0, "a").payload());
+        List<StoredBatch> log = List.of(batch(2, "c"));
+        clients.history().goBackTo(clients.history().promised());
+        clients.history().onAcknowledged(0, generation, last.payload());
+        clients.history().onAppended(0, generation, cluster.givenUp.moment());
+        clients.onSeen(List.of(last));
+        clients.history().onTrimAsked(2);
+
+        assertBreaks(Invariant.READER_IS_WARNED, () -> clients.checkWarning(true, log, generation + 1));
+        clients.checkWarning(true, log, generation + Breaks.JUMP);
+
+        clients.history().goBackTo(clients.history().promised());
+
+        clients.checkWarning(true, log, generation + 1);
+    }
+
+    @Test
     @DisplayName("let a group begin after a record only if a trim has covered it")
     void skippedStart() {
         List<StoredBatch> log = List.of(batch(0, "a"), batch(1, "b"), batch(2, "c"));
