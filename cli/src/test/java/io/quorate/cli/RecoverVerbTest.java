@@ -77,6 +77,16 @@ class RecoverVerbTest {
     }
 
     @Test
+    @DisplayName("refuses a choice of logs for a partition that has none")
+    void mistypedPartition() throws IOException {
+        Files.writeString(
+                directory.resolve("report"),
+                cli.run("recover", "inspect", "node").out());
+
+        assertSays(2, "no choice of logs for order/0", cli.run("recover", "plan", "--keep-longer=order/0", "report"));
+    }
+
+    @Test
     @DisplayName("refuses a running node, another directory, and input that is no report")
     void refusals() throws IOException {
         Files.writeString(directory.resolve("notes"), "node 1 is fine\n");

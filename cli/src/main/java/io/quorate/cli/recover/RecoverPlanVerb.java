@@ -5,6 +5,7 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.recovery.Reports;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import picocli.CommandLine.Command;
@@ -71,13 +73,35 @@ final class RecoverPlanVerb extends RecoveryStep {
                 throw CliException.usage("--keep-intact and --keep-longer both name " + partition, "choose one");
             }
         }
-        Plan plan = Recovery.plan(
-                readReports(),
-                new TreeSet<>(gone),
-                partition -> Optional.ofNullable(choices.get(partition)),
-                new SecureRandom().nextLong(),
-                System.currentTimeMillis());
-        print(plan.describe(), plan.line());
+        Set<String> asked = new TreeSet<>();
+        try {
+            Plan plan = Recovery.plan(
+                    readReports(),
+                    new TreeSet<>(gone),
+                    partition -> {
+                        asked.add(partition);
+                        return Optional.ofNullable(choices.get(partition));
+                    },
+                    new SecureRandom().nextLong(),
+                    System.currentTimeMillis());
+            checkAsked(choices.keySet(), asked);
+            print(plan.describe(), plan.line());
+        } catch (RecoveryRefusedException refusal) {
+            if (!asked.isEmpty()) {
+                checkAsked(choices.keySet(), asked);
+            }
+            throw refusal;
+        }
+    }
+
+    private static void checkAsked(Set<String> named, Set<String> asked) {
+        List<String> needless =
+                named.stream().filter(name -> !asked.contains(name)).toList();
+        if (!needless.isEmpty()) {
+            throw CliException.usage(
+                    "there is no choice of logs for " + String.join(", ", needless),
+                    "without --keep-intact and --keep-longer, the command names the partitions that have one");
+        }
     }
 
     private Reports readReports() throws IOException {
