@@ -451,7 +451,7 @@ class VotersTest {
                 .filter(node -> !gone.contains(node.id().value()))
                 .forEach(node -> reports.add(
                         Recovery.inspect(node.disk(), DATA).orElseThrow().line()));
-        return Recovery.plan(reports, Set.copyOf(gone), 2, cluster.currentTimeMillis());
+        return Recovery.plan(reports, Set.copyOf(gone), partition -> Optional.empty(), 2, cluster.currentTimeMillis());
     }
 
     private Plan.Verdict registryWithout(List<Integer> gone) {
