@@ -71,15 +71,17 @@ class ListenersTest {
         for (QuorateServer server : SERVERS) {
             assertTrue(server.awaitReady(Await.HANG));
         }
+        List<Integer> preferred;
         try (QuorateClient client = QuorateClient.connect(address(1, "client"))) {
             client.admin().createTopic(TOPIC, 3, 3);
+            preferred = client.admin().describeTopic(TOPIC).partitions().stream()
+                    .map(partition -> partition.replicas().get(0))
+                    .toList();
         }
-        Await.until("each node leads a partition, and all know that", Await.HANG, () -> {
-            List<Integer> leaders = leadersAt(1);
-            return Set.copyOf(leaders).equals(Set.of(1, 2, 3))
-                    && leaders.equals(leadersAt(2))
-                    && leaders.equals(leadersAt(3));
-        });
+        assertEquals(Set.of(1, 2, 3), Set.copyOf(preferred));
+        // Any other leader hands over some seconds later.
+        Await.until("the preferred leaders lead, and all know that", Await.HANG, () -> Stream.of(1, 2, 3)
+                .allMatch(node -> leadersAt(node).equals(preferred)));
         try (RawClient client = new RawClient(address(1, "default"))) {
             topicId = RawFetch.idOf(client, TOPIC);
         }
