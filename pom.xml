@@ -25,11 +25,12 @@
     <module>node</module>
     <module>s3</module>
     <module>azure</module>
-    <module>simulator</module>
     <module>kafka</module>
     <module>schemas</module>
     <module>console</module>
     <module>cli</module>
+    <!-- Nothing waits for it, so it comes after the modules that the command needs. -->
+    <module>simulator</module>
     <module>testkit</module>
     <module>examples</module>
     <module>cluster-tests</module>
