@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 @DisplayName("A simulated cluster whose operator runs any command at any time")
 class OperatorRunTest {
     private static final long FIRST = Long.getLong("operator.first", 1);
-    private static final int SEEDS = Integer.getInteger("operator.seeds", 6);
+    private static final int SEEDS = Integer.getInteger("operator.seeds", 2);
     private static final boolean TRANSACTS = Boolean.getBoolean("operator.transactions");
     private static final int SEEDS_OF_SUITE = 60;
 

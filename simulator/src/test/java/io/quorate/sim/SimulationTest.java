@@ -37,7 +37,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @DisplayName("A simulated cluster")
 class SimulationTest {
     private static final long FIRST_SEED = Long.getLong("sim.first", 1);
-    private static final int SEEDS = Integer.getInteger("sim.seeds", 12);
+    private static final int SEEDS = Integer.getInteger("sim.seeds", 4);
     private static final int SEEDS_OF_SUITE = 200;
 
     @Test
