@@ -99,6 +99,12 @@ public final class DirectoryAdvice {
                 + readmit(String.valueOf(node)) + " makes it a new member, and shuts that directory out for good";
     }
 
+    /** For a node that a recovery has declared gone. Its own directory is shut out, and its machine may be gone too. */
+    public static String afterDeclaredGone(int node) {
+        return "add another node, and run `quorate node replace " + node
+                + " --with ID`, which copies its replicas there; or " + startAnew(node, ITS_DIRECTORY);
+    }
+
     /** For a node with peers whose directory goes on without its journal. */
     public static String afterLostJournal(int node) {
         return "start node " + node + " and run " + readmit(String.valueOf(node));

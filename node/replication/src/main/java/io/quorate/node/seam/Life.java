@@ -34,6 +34,11 @@ public record Life(
         return id != other.id && !tentative && sinceMillis > other.sinceMillis && formerDisks.contains(itsDiskId);
     }
 
+    /** Whether the recovery that began this life has declared a member gone. It gives those its own id as that of their disks. */
+    public boolean hasDeclaredGone(long itsDiskId) {
+        return id != FIRST.id && itsDiskId == id;
+    }
+
     /** The same life, after a break that needs no new id. */
     public Life from(long nowMillis, long lowestGeneration, long lowestGroupId) {
         return new Life(id, Math.max(nowMillis, sinceMillis), lowestGeneration, lowestGroupId, formerDisks, tentative);

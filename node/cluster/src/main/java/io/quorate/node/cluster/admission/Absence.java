@@ -4,7 +4,7 @@ package io.quorate.node.cluster.admission;
 import io.quorate.node.api.DirectoryAdvice;
 import java.util.List;
 
-/** The reason why a running node is not admitted. */
+/** The reason why a node is not admitted. */
 public enum Absence {
     /** A founder asks for its first admission, and no other disk of it is known. */
     NEW,
@@ -12,7 +12,9 @@ public enum Absence {
     EMPTY_DISK,
     COPY,
     OUTDATED,
-    STRANGER;
+    STRANGER,
+    /** A recovery has declared the node gone. This is the only reason that is known while the node is not heard. */
+    GONE;
 
     /**
      * Returns a message with the problem and its cure; empty if the node's state in the cluster already explains it.
@@ -43,6 +45,9 @@ public enum Absence {
             case STRANGER ->
                 "node " + node + " has an unknown data directory, perhaps from an earlier cluster: put its own"
                         + " directory back, or " + anew + atStake;
+            case GONE ->
+                "node " + node + " was declared gone in a recovery, and does not come back by itself: "
+                        + DirectoryAdvice.afterDeclaredGone(node);
         };
     }
 }

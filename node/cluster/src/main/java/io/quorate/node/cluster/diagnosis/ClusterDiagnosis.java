@@ -173,6 +173,8 @@ public final class ClusterDiagnosis {
         } else if (node.standing().equals("lost")) {
             warn(id, Cause.NODE_LOST_ITS_DISK, name + " has lost its disk: " + DirectoryAdvice.afterLostDisk(id), "");
         }
+        // The problem above has the cure then.
+        boolean isShutOut = cluster.cureIfShutOut(id).isPresent();
         if (cluster.upgrade().isTooOld(node)) {
             warn(
                     id,
@@ -184,13 +186,13 @@ public final class ClusterDiagnosis {
                     id,
                     Cause.NODE_DOWN,
                     name + " is down",
-                    "start " + name + ", or check its network; it catches up by itself");
+                    isShutOut ? "" : "start " + name + ", or check its network; it catches up by itself");
         } else if (node.state() == State.CUT_OFF) {
             warn(
                     id,
                     Cause.NODE_CUT_OFF,
                     name + " is cut off from its peers",
-                    "check the network between " + name + " and its peers");
+                    isShutOut ? "" : "check the network between " + name + " and its peers");
         } else if (node.state() == State.SILENT) {
             warn(
                     id,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.diagnosis;
 
+import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.KafkaAddresses;
 import io.quorate.node.cluster.metadata.ListenerCodec;
@@ -76,7 +77,7 @@ public record ClusterSnapshot(
      * @param scrub             its search for damage, as reported by the node itself; empty if it did not answer
      * @param clock             as reported by the node itself; empty if it did not answer
      * @param standing          added, leaving, removed or lost; empty for an ordinary member
-     * @param trouble           why a running node is not admitted, and the remedy; empty if it is admitted, or
+     * @param trouble           why the node is not admitted, and the remedy; empty if it is admitted, or
      *                          {@code standing} says why not
      * @param version           of its release; empty if it did not answer
      * @param commit            of its build; empty if it did not answer, or named none
@@ -222,6 +223,22 @@ public record ClusterSnapshot(
 
     public Optional<NodeView> node(int id) {
         return nodes.stream().filter(node -> node.id() == id).findFirst();
+    }
+
+    /** The cure for a node that neither a start nor a mended network brings back; empty for any other. */
+    Optional<String> cureIfShutOut(int id) {
+        return node(id).flatMap(node -> {
+            if (node.standing().equals("lost")) {
+                return Optional.of(
+                        DirectoryAdvice.isIn(node.trouble()) ? node.trouble() : DirectoryAdvice.afterLostDisk(id));
+            }
+            if (upgrade.isTooOld(node)) {
+                return Optional.of("start node " + id + " with the release that the others run");
+            }
+            // A node that knows that it is barred reports its replica of the registry as failed.
+            boolean isBarred = node.state() == State.DOWN || metadata.failures().containsKey(id);
+            return Optional.of(node.trouble()).filter(trouble -> isBarred && !trouble.isEmpty());
+        });
     }
 
     /** The peers that are up, but that a node which is up does not hear. Two such nodes cannot form a majority. */

@@ -186,6 +186,11 @@ final class LeaderDiagnosis {
     }
 
     private String nextForLag(int node) {
+        if (group.failures().containsKey(node)
+                || group.quarantined().containsKey(node)
+                || evidence.cluster().cureIfShutOut(node).isPresent()) {
+            return ""; // The finding about that replica has the cure.
+        }
         State state = evidence.cluster().node(node).map(NodeView::state).orElse(State.DOWN);
         return switch (state) {
             case DOWN -> "start node " + node + "; it catches up by itself";

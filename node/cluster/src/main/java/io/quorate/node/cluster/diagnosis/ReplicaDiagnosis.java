@@ -42,6 +42,7 @@ final class ReplicaDiagnosis {
         String failure = group.failures().get(node);
         String damage = group.quarantined().get(node);
         State state = evidence.cluster().node(node).map(NodeView::state).orElse(State.DOWN);
+        Optional<String> cure = evidence.cluster().cureIfShutOut(node);
         if (partition.hasLostItsDisk(node)) {
             findings.add(
                     Cause.NODE_LOST_ITS_DISK,
@@ -50,11 +51,7 @@ final class ReplicaDiagnosis {
                             + " has lost its disk: it holds no replica and neither votes nor serves, since its votes"
                             + " and promises are lost",
                     List.of(),
-                    evidence.cluster()
-                            .node(node)
-                            .map(NodeView::trouble)
-                            .filter(DirectoryAdvice::isIn)
-                            .orElse(DirectoryAdvice.afterLostDisk(node)));
+                    cure.orElseThrow());
         } else if (damage != null) {
             findings.add(
                     Cause.REPLICA_QUARANTINED,
@@ -78,14 +75,14 @@ final class ReplicaDiagnosis {
                     Severity.WARNING,
                     partition.describe(node),
                     lostContact(node),
-                    "start node " + node);
+                    cure.orElse("start node " + node));
         } else if (state == State.CUT_OFF) {
             findings.add(
                     Cause.NODE_CUT_OFF,
                     Severity.WARNING,
                     partition.describe(node),
                     lostContact(node),
-                    "check the network between node " + node + " and its peers");
+                    cure.orElse("check the network between node " + node + " and its peers"));
         } else if (state == State.SILENT) {
             findings.add(
                     Cause.NODE_SILENT,

@@ -223,10 +223,16 @@ public final class ClusterDescription {
                 : settings.peerAddresses().getOrDefault(node, "");
     }
 
+    private Optional<Absence> absence(NodeId node) {
+        NodeRecord record = metadata.registry().nodes().get(node);
+        boolean isGone =
+                record != null && record.isMember() && context.life().get().hasDeclaredGone(record.incarnation());
+        return isGone && !peers.isUp(node) ? Optional.of(Absence.GONE) : absences.apply(node);
+    }
+
     private ClusterView.Standing standing(NodeId node) {
         NodeRecord record = metadata.registry().nodes().get(node);
-        boolean lost =
-                absences.apply(node).filter(absence -> absence != Absence.NEW).isPresent();
+        boolean lost = absence(node).filter(absence -> absence != Absence.NEW).isPresent();
         if (record == null) {
             return lost ? ClusterView.Standing.LOST : ClusterView.Standing.ACTIVE;
         }
@@ -244,8 +250,8 @@ public final class ClusterDescription {
             return "two processes run as node " + node.value() + ": one at " + second.get()
                     + " is rejected; stop the wrong process and give it another id or directory";
         }
-        return absences.apply(node)
-                .filter(absence -> peers.isUp(node))
+        return absence(node)
+                .filter(absence -> peers.isUp(node) || absence == Absence.GONE)
                 .map(absence -> absence.trouble(
                         node.value(),
                         metadata.registry().onlyCopiesOn(node),

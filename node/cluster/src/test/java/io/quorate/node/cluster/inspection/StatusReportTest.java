@@ -484,6 +484,23 @@ class StatusReportTest {
     }
 
     @Test
+    @DisplayName("explains that a replica needs a newer release, and not only a start")
+    void explainsOldRelease() {
+        cluster(1);
+        reports.remove(3);
+        List.of(1, 2).forEach(node -> {
+            view(node).setFeatureLevel(3).getNodesBuilderList().forEach(peer -> peer.setFeatureLevel(3));
+            view(node).getNodesBuilder(2).setState(NodeState.NODE_STATE_DOWN).setFeatureLevel(2);
+        });
+        Evidence evidence = new Evidence(round().views(), Map.of(), round().unasked(), List.of());
+
+        String explained =
+                TopicDiagnosis.of(evidence, "orders", OptionalInt.of(0)).toString();
+
+        assertTrue(explained.contains("start node 3 with the release that the others run"), explained);
+    }
+
+    @Test
     @DisplayName("has no words of a node in a diagnosis for a user who may not describe the cluster")
     void hidden() {
         cluster(1);
