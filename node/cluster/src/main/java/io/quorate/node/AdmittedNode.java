@@ -137,6 +137,7 @@ final class AdmittedNode {
             services.forEach(NodeService::housekeep);
             if (storage.earlier.isRegistryCurrent()) {
                 missingLogs.check(metadata.registry());
+                replicas.newerCopies.warn(replicas.local.undoneMoves());
             }
         });
         timers.repeat(Job.MOVES, MOVES_EVERY_MILLIS, () -> {

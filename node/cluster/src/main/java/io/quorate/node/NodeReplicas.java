@@ -16,6 +16,7 @@ import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.placement.GivenUpEntries;
 import io.quorate.node.cluster.placement.RegistryFollower;
+import io.quorate.node.cluster.recovery.NewerCopies;
 import io.quorate.node.cluster.report.ClusterDescription;
 import io.quorate.node.cluster.report.TroubleSurvey;
 import io.quorate.node.cluster.service.Backups;
@@ -76,6 +77,7 @@ final class NodeReplicas {
     final LocalReplicas local;
     final LeaderBalancer balancer;
     final NodeTicks ticks;
+    final NewerCopies newerCopies;
     final NodeContext context;
 
     private final LocalMember member;
@@ -103,7 +105,9 @@ final class NodeReplicas {
         ReplicaObserver guards = new BothObservers(
                 new MissingEntries(loop, this::nameOf, onEntriesMissing),
                 new GivenUpEntries(loop, groupId -> copyAnew(groupId, onRegistryGivenUp)));
-        ReplicaObserver observer = new BothObservers(seams.observer(), new BothObservers(events.observer(), guards));
+        newerCopies = new NewerCopies(member.warnings, this::nameOf);
+        ReplicaObserver reports = new BothObservers(events.observer(), newerCopies);
+        ReplicaObserver observer = new BothObservers(seams.observer(), new BothObservers(reports, guards));
 
         DiskSpace space = new DiskSpace(
                 self,

@@ -111,6 +111,8 @@ final class StartedNode {
                 seams.dataDirectory(),
                 warnings,
                 this::erasingTopics,
+                groupId -> Optional.ofNullable(admitted)
+                        .flatMap(node -> node.metadata().registry().nameOf(groupId)),
                 groupId -> admitted != null && admitted.replicas.follower.hasNoTopic(groupId));
         candidacy = member.firstCandidacy();
         security = new LocalSecurity(settings.nodeId(), loop, setup);

@@ -142,6 +142,21 @@ public final class DirectoryAdvice {
                 + "; to go on without them, `quorate recover --help` shows how to start the partition empty";
     }
 
+    /** For a node that has cut the logs of these partitions, or has set them aside. */
+    public static String newerCopiesGivenUp(List<String> partitions) {
+        return "has given up the end of its copy of " + names(partitions)
+                + ", because a restore or a recovery has gone on without it, so acknowledged records may be lost:"
+                + " `quorate events` has the details; unless the log is in set-aside, only a backup has them, so keep"
+                + " that; this warning ends with a restart";
+    }
+
+    /** For logs that came to a node in a move that a restore has undone. */
+    public static String newerCopiesUnused(List<String> partitions) {
+        return "has an unused copy of " + names(partitions) + " from a move that a restore has undone, which may have"
+                + " records that the cluster lacks: " + DUMP + " prints them; save them before the partition moves"
+                + " again, which can delete this copy";
+    }
+
     /** For restored partitions that must first compare their copies with those of these nodes. */
     public static String copiesUnheard(List<String> partitions, List<Integer> nodes) {
         return heldElection(
@@ -179,7 +194,8 @@ public final class DirectoryAdvice {
                         "start all nodes; `quorate cluster status` then warns of the partitions that still wait"));
     }
 
-    private static String names(List<String> partitions) {
+    /** Lists the first few, and counts the others. */
+    public static String names(List<String> partitions) {
         int shown = Math.min(partitions.size(), NAMES_SHOWN);
         return String.join(", ", partitions.subList(0, shown))
                 + (partitions.size() > shown ? " and " + (partitions.size() - shown) + " more" : "");

@@ -7,6 +7,7 @@ import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.DiskFile;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.NodeWarnings;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.GuardedLoop;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -32,13 +34,17 @@ public final class SetAsideWarning {
     private final Path directory;
     private final NodeWarnings warnings;
     private final Supplier<Map<Long, String>> erasingTopics;
+    private final LongFunction<Optional<GroupName>> partitions;
     private final LongPredicate hasNoTopic;
 
     private int lastCount;
 
     private record Kept(List<String> names, long bytes) {}
 
-    /** @param erasingTopics the topics with a deadline for erasing values, by the ids of their groups */
+    /**
+     * @param erasingTopics the topics with a deadline for erasing values, by the ids of their groups
+     * @param partitions returns the partition with a group id; empty if the node knows none
+     */
     public SetAsideWarning(
             GuardedLoop loop,
             Executor executor,
@@ -46,7 +52,9 @@ public final class SetAsideWarning {
             Path root,
             NodeWarnings warnings,
             Supplier<Map<Long, String>> erasingTopics,
+            LongFunction<Optional<GroupName>> partitions,
             LongPredicate hasNoTopic) {
+        this.partitions = partitions;
         this.hasNoTopic = hasNoTopic;
         this.erasingTopics = erasingTopics;
         this.loop = loop;
@@ -98,14 +106,26 @@ public final class SetAsideWarning {
                         + " prints the records of a log")
                 .orElse("");
         return "keeps " + (((bytes - 1) >> 20) + 1) + " MiB in " + directory.toAbsolutePath()
-                + ", which it no longer uses" + withoutTopic(names) + dump
+                + ", which it no longer uses" + ofPartitions(names) + withoutTopic(names) + dump
                 + "; delete these files once no partition lacks records"
                 + unerased(names);
     }
 
+    private String ofPartitions(List<String> names) {
+        List<String> logs = names.stream()
+                .filter(name -> name.startsWith("group-"))
+                .flatMap(name -> partitions.apply(groupIdOf(name)).map(found -> found.label() + " in " + name).stream())
+                .toList();
+        return logs.isEmpty() ? "" : ", with a former log of " + DirectoryAdvice.names(logs);
+    }
+
+    private static long groupIdOf(String name) {
+        return Long.parseLong(name.split("-", -1)[1]);
+    }
+
     private String withoutTopic(List<String> names) {
         List<String> logs = names.stream()
-                .filter(name -> name.startsWith("group-") && hasNoTopic.test(Long.parseLong(name.split("-", -1)[1])))
+                .filter(name -> name.startsWith("group-") && hasNoTopic.test(groupIdOf(name)))
                 .toList();
         return logs.isEmpty()
                 ? ""

@@ -320,6 +320,11 @@ public final class LocalReplicas {
         return setAsideCount;
     }
 
+    /** Returns the groups whose logs came here in a move that a restore has undone. No replica runs on them. */
+    public List<Long> undoneMoves() {
+        return unclaimed.undone();
+    }
+
     private void delete(long groupId, boolean isCertain) {
         ReplicaSlot slot = slots.get(groupId);
         unclaimed.forget(groupId);

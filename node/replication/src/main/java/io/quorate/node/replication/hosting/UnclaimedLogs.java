@@ -6,7 +6,9 @@ import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +34,9 @@ final class UnclaimedLogs {
     /** By group id: the latest attempt to remove the log. */
     private final SortedMap<Long, Attempt> unclaimed = new TreeMap<>();
 
+    /** The groups whose logs are of a later tenure than a current registry knows. Only a restore leads to that. */
+    private final SortedSet<Long> undone = new TreeSet<>();
+
     /** @param mayRetry false for a group that has got a replica meanwhile, and for all groups once the node stops */
     UnclaimedLogs(
             ReplicaContext context, DirectoryQueues queues, GroupDirectories directories, LongPredicate mayRetry) {
@@ -53,6 +58,12 @@ final class UnclaimedLogs {
 
     List<Long> groups() {
         return List.copyOf(unclaimed.keySet());
+    }
+
+    /** Returns the groups whose logs came here in a move that a restore has undone. */
+    List<Long> undone() {
+        undone.retainAll(unclaimed.keySet());
+        return List.copyOf(undone);
     }
 
     /** Removes the group's log if it is unclaimed, because this node is not a member as of this placement. */
@@ -96,6 +107,8 @@ final class UnclaimedLogs {
                 ended -> {
                     if (ended && unclaimed.remove(groupId) != null) {
                         LOG.info("group {}: {} has left it", groupId, self);
+                    } else if (!ended && attempt.isLatest()) {
+                        undone.add(groupId);
                     }
                 },
                 fault -> {

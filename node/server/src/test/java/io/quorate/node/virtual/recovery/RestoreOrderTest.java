@@ -126,6 +126,8 @@ class RestoreOrderTest {
 
         assertFullReplica(3 + after);
         assertEquals(1, newest.disk().list(SET_ASIDE).size());
+        assertWarnsOf("has given up the end of its copy of t/0");
+        assertWarnsOf("t/0 in group-1-1");
     }
 
     @ParameterizedTest(name = "{0} records after the restore")
@@ -148,6 +150,13 @@ class RestoreOrderTest {
                 cuts.stream().map(NodeEvent::facts).toList());
         String sentence = EventText.sentence(EventCodec.toProto(cuts.get(0), Optional.of(T0)));
         assertTrue(sentence.contains("has gone on without: this copy had 4 records from offset 3 on"), sentence);
+        assertWarnsOf("has given up the end of its copy of t/0");
+    }
+
+    private void assertWarnsOf(String words) {
+        cluster.run(VirtualCluster.HOUSEKEEPING_MILLIS);
+        String warnings = newest.api().view().warnings().toString();
+        assertTrue(warnings.contains(words), warnings);
     }
 
     @Test
@@ -168,6 +177,8 @@ class RestoreOrderTest {
                         .filter(event -> event.groupId() == 1)
                         .map(event -> event.facts().count())
                         .toList());
+        cluster.run(VirtualCluster.HOUSEKEEPING_MILLIS);
+        assertFalse(former.api().view().warnings().toString().contains("t/0"));
     }
 
     @ParameterizedTest(name = "after {0} ms")
