@@ -79,12 +79,15 @@ final class Diagnosis {
         } else if (!group.hasLeader() && !leaderless.heldElections().isEmpty()) {
             sentence = group.name() + " has no leader, because its restored copies hold no election";
             leaderless.addHeldElections();
+        } else if (!group.hasLeader() && !leaderless.awaitedVoters().isEmpty()) {
+            sentence = group.name() + " has no leader, because no replica that runs has a majority of its voters";
+            leaderless.addAwaitedVoters();
         } else if (!group.hasLeader()) {
             sentence = group.name() + " has no leader now, though enough of its replicas can elect one";
             leaderless.addElection();
         } else {
             sentence = group.name() + " is led by node " + group.leaderId() + " in generation " + group.generation();
-            new LeaderDiagnosis(partition, findings).addLeader();
+            new LeaderDiagnosis(partition, placement, findings).addLeader();
         }
         group.replicas().forEach(new ReplicaDiagnosis(partition, findings)::addReplica);
         PendingReplicas.add(evidence.cluster(), group, placement, findings);

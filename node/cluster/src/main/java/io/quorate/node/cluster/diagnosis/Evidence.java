@@ -59,9 +59,9 @@ public final class Evidence {
         return answers;
     }
 
-    /** A topic. If nodes know several of this name, the one that was created last. */
+    /** A topic. If nodes know several of this name, the one that was created last, as the newest registry has it. */
     public Optional<Topic> topic(String name) {
-        return answers.values().stream()
+        return ClusterSnapshot.newestRegistryFirst(answers.values()).stream()
                 .flatMap(answer -> ClusterSnapshot.topicsIn(answer).stream())
                 .filter(topic -> topic.getName().equals(name) && topic.getPartitionsCount() > 0)
                 .max(Comparator.comparingLong(

@@ -5,6 +5,7 @@ import static io.quorate.node.cluster.diagnosis.PartitionEvidence.names;
 import static io.quorate.node.cluster.diagnosis.PartitionEvidence.progress;
 import static io.quorate.node.cluster.diagnosis.PartitionEvidence.size;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.NodeView;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.State;
@@ -15,6 +16,7 @@ import io.quorate.v1.Disk;
 import io.quorate.v1.DiskSpace;
 import io.quorate.v1.FollowerProgress;
 import io.quorate.v1.Group;
+import io.quorate.v1.Partition;
 import io.quorate.v1.ReplicaRole;
 import java.util.List;
 import java.util.Optional;
@@ -30,9 +32,11 @@ final class LeaderDiagnosis {
     private final PartitionEvidence partition;
     private final Evidence evidence;
     private final GroupView group;
+    private final Partition placement;
     private final Findings findings;
 
-    LeaderDiagnosis(PartitionEvidence partition, Findings findings) {
+    LeaderDiagnosis(PartitionEvidence partition, Partition placement, Findings findings) {
+        this.placement = placement;
         this.partition = partition;
         this.evidence = partition.evidence();
         this.group = partition.group();
@@ -137,7 +141,14 @@ final class LeaderDiagnosis {
     private void addLag(Group leader) {
         for (FollowerProgress follower : leader.getFollowersList()) {
             int node = follower.getNodeId();
-            if (follower.hasLaggingMs() && follower.getLaggingMs() >= LAG_MILLIS && !partition.hasLostItsDisk(node)) {
+            if (follower.getLaggingMs() < LAG_MILLIS) {
+                continue;
+            }
+            boolean isPlaced = group.replicas().contains(node)
+                    || placement.getLeavingList().contains(node);
+            if (!isPlaced && Breaks.lieBetween(0, leader.getGeneration())) {
+                addNonReplica(node, leader);
+            } else if (!partition.hasLostItsDisk(node)) {
                 String bytes = follower.hasLagBytes() ? " (about " + size(follower.getLagBytes()) + ")" : "";
                 String lag = PartitionEvidence.isUnknown(follower)
                         ? " has confirmed no entry to this leader, which has waited for "
@@ -152,6 +163,19 @@ final class LeaderDiagnosis {
                         nextForLag(node));
             }
         }
+    }
+
+    /** A restore can take the log and the registry from different moments of a move. */
+    private void addNonReplica(int node, Group leader) {
+        findings.add(
+                Cause.UNDER_REPLICATED,
+                Severity.WARNING,
+                "the restored log still counts on node " + node + ", which is no replica of " + group.name()
+                        + ", as happens if replicas move between the copies of a backup",
+                progress(leader),
+                "the leader drops it once all replicas run, on " + names(group.replicas())
+                        + "; if it does not, the metadata is older than the log: stop all nodes, and let `quorate recover`"
+                        + " go on from the reports of all");
     }
 
     private String whyLagging(int node, FollowerProgress follower) {

@@ -18,6 +18,10 @@ import io.quorate.v1.Group;
 import io.quorate.v1.ReplicaRole;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Explains why a partition has no leader: a majority is missing, restored copies wait, or an election has not ended. */
 final class LeaderlessDiagnosis {
@@ -148,6 +152,40 @@ final class LeaderlessDiagnosis {
                         "restored copies elect no leader, because " + held.reason(),
                         List.of(),
                         held.cure()));
+    }
+
+    /**
+     * Returns the missing voters, if no live replica could be elected without them. During a move, and after a restore, a log
+     * names other voters than the registry.
+     */
+    List<Integer> awaitedVoters() {
+        Predicate<Integer> takesPart =
+                node -> group.live().contains(node) || group.voters().able().contains(node);
+        Set<Integer> missing = new TreeSet<>();
+        for (int node : Stream.concat(group.live().stream(), group.voters().able().stream())
+                .toList()) {
+            List<Integer> voters =
+                    partition.replica(node).map(Group::getVotersList).orElse(List.of());
+            if (voters.isEmpty() || 2 * voters.stream().filter(takesPart).count() > voters.size()) {
+                return List.of();
+            }
+            voters.stream().filter(takesPart.negate()).forEach(missing::add);
+        }
+        return missing.stream()
+                .filter(node ->
+                        group.replicas().contains(node) || group.voters().all().contains(node))
+                .toList();
+    }
+
+    void addAwaitedVoters() {
+        List<Integer> missing = awaitedVoters();
+        findings.add(
+                Cause.NO_QUORUM,
+                Severity.OUTAGE,
+                "appends and default reads wait for " + names(missing)
+                        + ", since the logs name other voters than the metadata",
+                missing.stream().flatMap(node -> whyMissing(node).stream()).toList(),
+                "bring back " + names(missing) + "; " + DirectoryAdvice.AFTER_LOST_MAJORITY);
     }
 
     void addLostLog() {

@@ -7,8 +7,11 @@ import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.diagnosis.Explanation;
+import io.quorate.node.virtual.MergedViews;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.VirtualRecovery;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
@@ -51,6 +54,34 @@ class RestoredMoveTest {
         assertTrue(failure.contains("quorate topic move"), failure);
         cluster.change(move).value();
         cluster.await("the failed replica to go", () -> replicaOn(newest).isEmpty());
+    }
+
+    @Test
+    @DisplayName("names the voter for which an older copy waits, although a majority of the new replicas runs")
+    void waitsForVoter() {
+        TopicPartition partition = cluster.topic("t");
+        cluster.append(partition, VirtualCluster.plain("record"));
+        cluster.run(1_000);
+        VirtualRecovery operator = new VirtualRecovery(cluster);
+        List<SimulatedDisk> older = operator.backUp();
+        cluster.change(new ClusterChange.MovePartition("t", 0, List.of(1, 2, 4)))
+                .value();
+        cluster.await("the replica to leave node 3", () -> replicaOn(newest).isEmpty());
+        cluster.run(1_000);
+        List<SimulatedDisk> newer = operator.backUp();
+        operator.stopAll();
+        for (VirtualNode node : cluster.all()) {
+            node.restore((node == newest ? newer : older).get(node.id().value() - 1));
+            node.adopt();
+        }
+        List.of(1, 3, 4).forEach(node -> cluster.node(node).start());
+        cluster.run(8_000);
+
+        Explanation explained = new MergedViews(cluster).explain(partition);
+
+        assertTrue(explained.findings().get(0).next().startsWith("bring back node 2;"), explained::toString);
+        cluster.node(2).start();
+        cluster.leader(partition);
     }
 
     @Test
