@@ -124,9 +124,7 @@ public final class FirstLeaders {
             whyUpgrade().ifPresentOrElse(why -> context.warnings().raise(WARNING, why), () -> context.warnings()
                     .clear(WARNING));
         }
-        if (calls > CALLS_TO_CONNECT) {
-            partitions.warn(held::has);
-        }
+        partitions.warn(held::has);
         if (!awaited.isEmpty()) {
             return;
         }

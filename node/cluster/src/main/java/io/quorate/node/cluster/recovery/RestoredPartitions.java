@@ -34,6 +34,9 @@ final class RestoredPartitions {
     private static final String UNHEARD_WARNING = "restored partitions, unheard";
     private static final String HOPELESS_WARNING = "restored partitions, without voters";
 
+    /** Nodes that run hear the registry a moment apart, and tell of no copy before. So a shorter wait gets no warning. */
+    private static final int CALLS_BEFORE_WARNING = 10;
+
     /** The answer of a node about its replica. */
     enum Heard {
         /** The node is not heard, or is not ready to tell. */
@@ -49,6 +52,9 @@ final class RestoredPartitions {
 
     /** By group id: the nodes for which a held partition waits. */
     private final Map<Long, List<NodeId>> waiting = new TreeMap<>();
+
+    /** By group id: the calls of {@link #warn} in a row at which the partition has waited. */
+    private final Map<Long, Long> callsWaited = new TreeMap<>();
 
     /** The held partitions that only a recovery can help. */
     private final Set<Long> hopeless = new TreeSet<>();
@@ -125,13 +131,17 @@ final class RestoredPartitions {
                         .isPresent();
         waiting.keySet().removeIf(isOver);
         hopeless.removeIf(isOver);
-        List<Integer> nodes = waiting.values().stream()
+        callsWaited.keySet().retainAll(waiting.keySet());
+        waiting.keySet().forEach(groupId -> callsWaited.merge(groupId, 1L, Long::sum));
+        Map<Long, List<NodeId>> lasting = new TreeMap<>(waiting);
+        lasting.keySet().removeIf(groupId -> callsWaited.getOrDefault(groupId, 0L) <= CALLS_BEFORE_WARNING);
+        List<Integer> nodes = lasting.values().stream()
                 .flatMap(List::stream)
                 .map(NodeId::value)
                 .distinct()
                 .sorted()
                 .toList();
-        warnOf(UNHEARD_WARNING, waiting.keySet(), names -> DirectoryAdvice.copiesUnheard(names, nodes));
+        warnOf(UNHEARD_WARNING, lasting.keySet(), names -> DirectoryAdvice.copiesUnheard(names, nodes));
         warnOf(HOPELESS_WARNING, hopeless, DirectoryAdvice::copiesWithoutVoters);
     }
 

@@ -13,6 +13,7 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.InspectedCluster;
+import io.quorate.node.virtual.MergedViews;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.VirtualRecovery;
@@ -272,6 +273,33 @@ class BackupAcrossChangeTest {
                 .value()
                 .toString();
         assertFalse(status.contains("restored copies"), status);
+    }
+
+    @ParameterizedTest(name = "the registry reaches node 4 after {0} ms")
+    @ValueSource(ints = {0, 300, 1_000})
+    @DisplayName("is in no warning if all nodes of its unfinished move run, and only hear the registry a moment apart:")
+    void waitsForNobody(int millis) {
+        cluster = VirtualCluster.started(4);
+        create(3);
+        moveTo(1, 2, 3);
+        cluster.network().dropTo((to, message) -> isRaft(message, 1, to, 4));
+        moveTo(1, 2, 4);
+        cluster.all().forEach(this::backUp);
+        adoptCopies();
+        cluster.network().dropTo((to, message) -> message instanceof PeerMessage.ForGroup);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.run(5_000);
+        cluster.network().dropTo((to, message) -> isRaft(message, 0, to, 4));
+        cluster.metadataLeader();
+        long reachedMillis = cluster.nowMillis() + millis;
+        cluster.network().dropTo((to, message) -> isRaft(message, 0, to, 4) && cluster.nowMillis() < reachedMillis);
+
+        for (int step = 0; step < 50; step++) {
+            cluster.run(100);
+            String warnings = new MergedViews(cluster).warnings().toString();
+            assertFalse(warnings.contains("elect no leader"), warnings);
+        }
+        assertTrue(copiesOfPartition().stream().anyMatch(group -> group.role() == ClusterView.ReplicaRole.LEADER));
     }
 
     @Test
