@@ -69,7 +69,7 @@ public final class ZoneDiagnosis {
                         Cause.NODE_WITHOUT_ZONE,
                         "no zone is known of " + nodes,
                         "set node.zone on every node, then run `quorate rebalance`"));
-        doubt = doubtOf(members, groups);
+        doubt = doubtOf(members, groups).or(() -> doubtOfSurvivors(cluster, groups));
     }
 
     /** Empty if no node has a zone. */
@@ -127,6 +127,23 @@ public final class ZoneDiagnosis {
                 .map(nodes -> "there is no report of " + nodes)
                 .or(() -> named(members, ZoneDiagnosis::hasDiskTrouble)
                         .map(nodes -> "the disk is full or stalled on " + nodes));
+    }
+
+    /** The replicas outside a zone may be enough in number, and yet lack records or be unable to elect a leader. */
+    private Optional<String> doubtOfSurvivors(ClusterSnapshot cluster, List<GroupView> groups) {
+        Predicate<GroupView> lacksVoters =
+                group -> zones.stream().anyMatch(zone -> !group.voters().haveMajorityWithout(zone.nodeIds()::contains));
+        return listed(groups, group -> !group.damagedBases().isEmpty())
+                .map(names -> "a replica has a damaged pack or manifest in " + names)
+                .or(() -> listed(groups, lacksVoters).map(names -> "a replica lags or has no vote yet in " + names))
+                .or(() -> named(cluster.nodes(), node -> !cluster.brokenLinksOf(node)
+                                .isEmpty())
+                        .map(nodes -> "not all peers are heard by " + nodes));
+    }
+
+    private static Optional<String> listed(List<GroupView> groups, Predicate<GroupView> condition) {
+        List<GroupView> found = groups.stream().filter(condition).toList();
+        return found.isEmpty() ? Optional.empty() : Optional.of(list(found));
     }
 
     /** Whether the node's replicas run, but could not carry appends. */

@@ -94,6 +94,8 @@ final class StatusReport {
                 .setUserPartitions(tally.userCounts)
                 .setAnyNodeMayFail(health.level() != Health.Level.UNAVAILABLE
                         && doubt.isEmpty()
+                        && tally.unwell.stream()
+                                .allMatch(group -> group.damagedBases().isEmpty())
                         && cluster.nodes().stream()
                                 .allMatch(node -> isKnown(node)
                                         && cluster.brokenLinksOf(node).isEmpty())

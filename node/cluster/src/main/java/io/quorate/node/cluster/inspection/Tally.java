@@ -44,7 +44,9 @@ final class Tally {
                                     .isPresent(),
                             ZoneDiagnosis.hasDiskTrouble(node))));
             if (ZoneDiagnosis.appliesTo(nodes)) {
-                now.add(List.of(nodes.metadata().live(), nodes.metadata().isServed()));
+                GroupView registry = nodes.metadata();
+                now.add(List.of(registry.live(), registry.voters(), registry.isServed()));
+                nodes.nodes().forEach(node -> now.add(nodes.brokenLinksOf(node)));
             }
             // Equal topics are usually the same objects, which makes the comparison quick.
             round.views()

@@ -10,9 +10,11 @@ import io.quorate.internal.v1.NodeReport;
 import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.v1.ClusterStatus;
+import io.quorate.v1.CompactionObstacle;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.DiskSpace;
 import io.quorate.v1.Finding;
+import io.quorate.v1.Group;
 import io.quorate.v1.Health;
 import io.quorate.v1.Link;
 import io.quorate.v1.LinkState;
@@ -31,6 +33,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @DisplayName("The status that one node makes from the reports")
 class StatusReportTest {
@@ -303,6 +307,52 @@ class StatusReportTest {
                 status.getZoneSentence());
     }
 
+    /** Faults that leave all nodes up, and everything served. */
+    enum Weakness {
+        DAMAGED_BASE("a replica has a damaged pack or manifest in orders/0"),
+        LAGGING_FOLLOWER("a replica lags or has no vote yet in orders/0"),
+        ONLY_VOTER("a replica lags or has no vote yet in orders/0"),
+        ONLY_VOTER_OF_REGISTRY("a replica lags or has no vote yet in the registry"),
+        BROKEN_LINK("not all peers are heard by node 2");
+
+        final String doubt;
+
+        Weakness(String doubt) {
+            this.doubt = doubt;
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Weakness.class)
+    @DisplayName("does not say that any zone or node may fail if the others might not serve all records:")
+    void weakSurvivors(Weakness weakness) {
+        cluster(1);
+        zones("a", "b", "c");
+        Group.Builder leader = view(1).addLocalGroupsBuilder()
+                .setGroupId(1)
+                .setRole(ReplicaRole.REPLICA_ROLE_LEADER)
+                .setLastIndex(1)
+                .addAllVoters(List.of(1, 2, 3));
+        Tally.Cache tallies = new Tally.Cache();
+        ClusterStatus before = StatusReport.of(round(), tallies.of(round()), Map.of(), List.of());
+        assertTrue(before.getAnyZoneMayFail() && before.getAnyNodeMayFail());
+
+        switch (weakness) {
+            case DAMAGED_BASE ->
+                leader.getCompactionBuilder().setObstacle(CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED);
+            case LAGGING_FOLLOWER ->
+                leader.addFollowersBuilder().setNodeId(2).setLagEntries(1).setLaggingMs(5_000);
+            case ONLY_VOTER -> leader.clearVoters().addVoters(1);
+            case ONLY_VOTER_OF_REGISTRY -> view(1).getMetadataBuilder().addVoters(1);
+            case BROKEN_LINK -> view(2).getNodesBuilder(2).setState(NodeState.NODE_STATE_DOWN);
+        }
+
+        ClusterStatus status = StatusReport.of(round(), tallies.of(round()), Map.of(), List.of());
+        assertEquals("it is not certain that any one zone may fail: " + weakness.doubt, status.getZoneSentence());
+        assertFalse(status.getAnyZoneMayFail());
+        assertFalse(status.getAnyNodeMayFail());
+    }
+
     @Test
     @DisplayName("says which node hears the other if a link is one-sided")
     void oneSided() {
@@ -430,6 +480,23 @@ class StatusReportTest {
     }
 
     @Test
+    @DisplayName("explains that a replica needs a newer release, and not only a start")
+    void explainsOldRelease() {
+        cluster(1);
+        reports.remove(3);
+        List.of(1, 2).forEach(node -> {
+            view(node).setFeatureLevel(3).getNodesBuilderList().forEach(peer -> peer.setFeatureLevel(3));
+            view(node).getNodesBuilder(2).setState(NodeState.NODE_STATE_DOWN).setFeatureLevel(2);
+        });
+        Evidence evidence = new Evidence(round().views(), Map.of(), round().unasked(), List.of());
+
+        String explained =
+                TopicDiagnosis.of(evidence, "orders", OptionalInt.of(0)).toString();
+
+        assertTrue(explained.contains("start node 3 with the release that the others run"), explained);
+    }
+
+    @Test
     @DisplayName("does not say that any node may fail while a node that counts as up has not reported its replicas")
     void marginNeedsReports() {
         cluster(1);
@@ -481,23 +548,6 @@ class StatusReportTest {
             change.run();
             assertNotEquals(before, cache.of(round()));
         }
-    }
-
-    @Test
-    @DisplayName("explains that a replica needs a newer release, and not only a start")
-    void explainsOldRelease() {
-        cluster(1);
-        reports.remove(3);
-        List.of(1, 2).forEach(node -> {
-            view(node).setFeatureLevel(3).getNodesBuilderList().forEach(peer -> peer.setFeatureLevel(3));
-            view(node).getNodesBuilder(2).setState(NodeState.NODE_STATE_DOWN).setFeatureLevel(2);
-        });
-        Evidence evidence = new Evidence(round().views(), Map.of(), round().unasked(), List.of());
-
-        String explained =
-                TopicDiagnosis.of(evidence, "orders", OptionalInt.of(0)).toString();
-
-        assertTrue(explained.contains("start node 3 with the release that the others run"), explained);
     }
 
     @Test

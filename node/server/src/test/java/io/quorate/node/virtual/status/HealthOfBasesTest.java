@@ -2,6 +2,7 @@
 package io.quorate.node.virtual.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.TopicSetting;
@@ -79,6 +80,7 @@ class HealthOfBasesTest {
         assertStatus("degraded: the replica of table/0 on node " + node + " has a damaged or missing pack or manifest; "
                 + (leads ? "all else" : "everything") + " is served");
         assertTrue(status().getFindings(0).getRemedy().contains("`quorate topic accept-loss table/0`"));
+        assertFalse(status().getAnyNodeMayFail());
         assertEquals(
                 List.of("the replica on node " + node
                         + " has a damaged or missing pack or manifest, and cannot serve the records in it"),
@@ -91,6 +93,7 @@ class HealthOfBasesTest {
         topic.await("the repair", () -> topic.base(victim).isWhole());
         cluster.run(5_000);
         assertStatus("healthy: all 3 nodes are up, everything has a leader and all its replicas");
+        assertTrue(status().getAnyNodeMayFail());
         assertTrue(explain().isWell(), () -> explain().toString());
     }
 
