@@ -716,6 +716,38 @@ class TopicRestoreTest {
 
     @Test
     @DisplayName(
+            "that was deleted at a time that the clocks have shown twice has all records, and warns only of another time")
+    void deletedAtTimeShownTwice() {
+        create(TopicSettings.DEFAULT, 3);
+        cluster.run(50_000);
+        write(2);
+        archived.awaitReceipt();
+        String receipt = archived.state().getReceipt();
+        new VirtualRecovery(cluster).stopAll();
+        cluster.all().forEach(node -> node.setClockAhead(-40_000));
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.poll("a receipt", () -> !archived.state().getReceipt().equals(receipt));
+        write(2);
+        cluster.delete(TABLE.topic()).value();
+        cluster.run(60_000);
+
+        String whole = ask(COPY.topic(), 0, true).value().plan().toString();
+        long deletedMillis = Instant.parse(whole.replaceFirst(".*when it was deleted, at ([^,]+),.*", "$1"))
+                .toEpochMilli();
+        String before =
+                ask(COPY.topic(), deletedMillis - 1, true).value().plan().toString();
+
+        assertTrue(before.contains("may have shown this time twice"), before);
+        assertEquals(
+                whole, ask(COPY.topic(), deletedMillis, true).value().plan().toString());
+        assertFalse(whole.contains("twice"), whole);
+        restore(COPY, deletedMillis);
+        assertEverywhere(COPY, written);
+    }
+
+    @Test
+    @DisplayName(
             "that has lost a pack offers no time at which the topic did not exist, although its records are that old")
     void noTimeBeforeTopic() {
         createWithFullPacks();
