@@ -50,6 +50,7 @@ final class PartitionClients {
     /** The batches that the reader has got, from offset 0 on. */
     private final List<StoredBatch> seen = new ArrayList<>();
 
+    private int lifeOfLastSeen;
     private long horizon;
 
     /** Whether the reader waits for the next check. By then, its position and the breaks after it may be in the base. */
@@ -121,7 +122,7 @@ final class PartitionClients {
                 history.onAcknowledged(offset, isDuplicate ? 0 : generation, batch);
                 acknowledged++;
                 if (!isDuplicate) {
-                    history.onAppended(offset, generation, sentMoment);
+                    history.onAppended(offset, sentMoment);
                     appended.run();
                 }
                 if (Objects.equals(batch, pending)) {
@@ -158,7 +159,9 @@ final class PartitionClients {
     }
 
     void onSeen(List<StoredBatch> batches) {
-        seen.addAll(batches);
+        if (seen.addAll(batches)) {
+            lifeOfLastSeen = history.life();
+        }
     }
 
     /** Where the reader goes on. */
@@ -281,12 +284,8 @@ final class PartitionClients {
                                 || KeyedRecords.isLoss(now)
                                 || KeyedRecords.isLoss(entry))
                         .isEmpty());
-        boolean isUnchanged = seen.stream()
-                .allMatch(entry -> entry.equals(stored.get(entry.baseOffset())) || isSurelyCompacted(entry, stored));
-        // A trim or compaction can hide on which side of a break the reader was. That takes a break after its record.
-        boolean hasHadBreak = (history.life() > 0 || Breaks.lieBetween(0, generation)) && !isAfterAllBreaks(generation);
         Violation.require(
-                isWarned ? hasHadBreak && (!isUnchanged || first > 0) : !hasLost,
+                isWarned ? mayBeWarned(log, first, generation) : !hasLost,
                 Invariant.READER_IS_WARNED,
                 "a reader of %s at %s %s",
                 partition,
@@ -294,15 +293,43 @@ final class PartitionClients {
                 isWarned ? "is warned without a reason" : "crosses a break unwarned");
     }
 
-    /** The generations alone do not tell, because those of two lives may lie close together. */
-    private boolean isAfterAllBreaks(long generation) {
-        if (seen.isEmpty()) {
+    /**
+     * The product compares only the offset and the generation of the reader's last record with its log. A base knows its
+     * breaks, so compaction hides nothing. The product warns about a kept record in one case: a later break is trimmed,
+     * and nothing tells any more on which side of it the reader was.
+     *
+     * <p>A needless warning passes only where a reader cannot tell it from these:
+     *
+     * <ul>
+     *   <li>The log begins exactly at the break, or compaction has removed all records before that. The break's own entry
+     *       may or may not be trimmed then.
+     *   <li>A break or a loss has left the record in doubt, and a trim or compaction has removed all that would show its
+     *       fate.
+     * </ul>
+     *
+     * @param first no trim has removed a record from this offset on
+     */
+    private boolean mayBeWarned(List<StoredBatch> log, long first, long generation) {
+        if (seen.isEmpty() || !Breaks.lieBetween(0, generation)) {
             return false;
         }
         StoredBatch last = seen.get(seen.size() - 1);
-        return history.hasAppended(last)
-                && !Breaks.lieBetween(last.generation(), generation)
-                && !givenUp.mayHaveLostSince(partition.groupId(), history.sentMoment(last.baseOffset()));
+        // By Raft's log matching, such a log has had all that the reader has seen.
+        if (log.stream()
+                .anyMatch(
+                        entry -> entry.generation() == last.generation() && entry.nextOffset() >= last.nextOffset())) {
+            return false;
+        }
+        boolean isBreakTrimmed = last.nextOffset() <= first
+                && Breaks.lieBetween(last.generation(), log.get(0).generation());
+        return isBreakTrimmed || mayBeLost(last);
+    }
+
+    private boolean mayBeLost(StoredBatch last) {
+        long sentMoment = history.sentMoment(last.baseOffset());
+        return (lifeOfLastSeen != history.life() && !history.hasInSameGeneration(last))
+                || (givenUp.mayHaveLostSince(partition.groupId(), sentMoment)
+                        && givenUp.mayHaveLostAt(partition.groupId(), last.nextOffset() - 1, sentMoment));
     }
 
     /** The record is gone, and the one before its place does not show that another history has given its offset again. */
@@ -313,13 +340,5 @@ final class PartitionClients {
                 && (before == null
                         || (before.getKey() < entry.baseOffset()
                                 && before.getValue().generation() <= entry.generation()));
-    }
-
-    /** The record after its place is from its own generation. */
-    private static boolean isSurelyCompacted(StoredBatch entry, NavigableMap<Long, StoredBatch> stored) {
-        Map.Entry<Long, StoredBatch> after = stored.higherEntry(entry.baseOffset());
-        return mayBeCompacted(entry, stored)
-                && after != null
-                && after.getValue().generation() == entry.generation();
     }
 }

@@ -12,8 +12,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * All that one partition has told its clients, in all its lives. A life ends at a break: a recovery, a restore or a lost
@@ -21,9 +23,6 @@ import java.util.TreeMap;
  */
 final class PartitionHistory {
     private record Name(long offset, long generation) {}
-
-    /** @param sentMoment that of the request which has appended the record */
-    private record Append(long generation, long sentMoment) {}
 
     private final TopicPartition partition;
     private final Map<Name, Payload> named = new LinkedHashMap<>();
@@ -34,8 +33,11 @@ final class PartitionHistory {
     /** By offset: the acknowledged records that this life must have. */
     private final SortedMap<Long, Payload> promised = new TreeMap<>();
 
-    /** By offset: the records that the writer has appended in this life. */
-    private final Map<Long, Append> appends = new TreeMap<>();
+    /** The generations in which each batch was served, in any life. 0 stands for one that the answer has not named. */
+    private final Map<Payload, Set<Long>> generations = new LinkedHashMap<>();
+
+    /** By offset: the moments at which the writer has sent the records that it has appended in this life. */
+    private final Map<Long, Long> sentMoments = new TreeMap<>();
 
     /** The records of the transactions that this life has committed, until a record follows their commit in the log. */
     private final List<Payload> lastCommitted = new ArrayList<>();
@@ -69,20 +71,18 @@ final class PartitionHistory {
     }
 
     /** A request has appended a record, and has not found it as a duplicate. */
-    void onAppended(long offset, long generation, long sentMoment) {
-        appends.put(offset, new Append(generation, sentMoment));
+    void onAppended(long offset, long sentMoment) {
+        sentMoments.put(offset, sentMoment);
     }
 
     /** The moment at which the record at this offset was sent; 0 unless the writer has appended it in this life. */
     long sentMoment(long offset) {
-        Append append = appends.get(offset);
-        return append == null ? 0 : append.sentMoment();
+        return sentMoments.getOrDefault(offset, 0L);
     }
 
-    /** Whether the writer has appended this very record in this life. */
-    boolean hasAppended(StoredBatch entry) {
-        Append append = appends.get(entry.baseOffset());
-        return append != null && append.generation() == entry.generation() && hasServed(entry);
+    /** Whether this life has this very record, and not a retry of its batch that got the same offset in another generation. */
+    boolean hasInSameGeneration(StoredBatch entry) {
+        return hasServed(entry) && Set.of(entry.generation()).equals(generations.get(entry.payload()));
     }
 
     void onCommitted(Payload batch) {
@@ -135,6 +135,9 @@ final class PartitionHistory {
     }
 
     private void onServed(long offset, long generation, Payload batch) {
+        if (generation != 0 || !served.containsKey(offset)) {
+            generations.computeIfAbsent(batch, first -> new TreeSet<>()).add(generation);
+        }
         Violation.require(
                 served.computeIfAbsent(offset, first -> batch).equals(batch),
                 Invariant.ONE_RECORD_AT_AN_OFFSET,
@@ -179,7 +182,7 @@ final class PartitionHistory {
     /** Begins a life that must have only these records. */
     void goBackTo(SortedMap<Long, Payload> kept) {
         life++;
-        appends.clear();
+        sentMoments.clear();
         lastCommitted.clear();
         promised.clear();
         promised.putAll(kept);

@@ -34,6 +34,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("The checkers of an operator's run")
 class OperatorCheckersTest {
     private static final long GROUP = 4;
+    private static final long AFTER_BREAK = 7 + Breaks.JUMP;
 
     private final UncheckedCluster cluster = new UncheckedCluster(
             new Prng(2), SimulationOptions.draw(new Prng(1), Set.of()), 3, 3, false, new Timeline(false));
@@ -209,9 +211,9 @@ class OperatorCheckersTest {
         ClusterClients all = new ClusterClients(cluster, false);
         cluster.givenUp.onDamaged(GROUP);
         GivenUp.Request request = cluster.givenUp.onAsked(GROUP);
-        clients.history().onAppended(0, 1, cluster.givenUp.moment());
+        clients.history().onAppended(0, cluster.givenUp.moment());
         Commands.noteAnswer(request, refusal("the damaged records may have been given up already"));
-        clients.history().onAppended(2, 1, cluster.givenUp.moment());
+        clients.history().onAppended(2, cluster.givenUp.moment());
 
         all.checkMarkers(clients, List.of(loss(0), loss(1)));
         assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(clients, List.of(loss(2))));
@@ -222,34 +224,91 @@ class OperatorCheckersTest {
         all.checkMarkers(clients, List.of(loss(2)));
     }
 
-    @Test
-    @DisplayName("let a trim excuse the warning of a reader only if the partition has had a break")
-    void warningWithoutBreak() {
-        List<StoredBatch> log = List.of(batch(2, "c"));
-        clients.history().onTrimAsked(2);
+    private static StoredBatch record(long offset, long generation, String key) {
+        return new StoredBatch(
+                offset, offset + 1, 1, generation, 1, batch(offset, key).payload());
+    }
 
-        assertBreaks(Invariant.READER_IS_WARNED, () -> clients.checkWarning(true, log, 7));
-        clients.checkWarning(true, log, 7 + Breaks.JUMP);
+    /** The reader's last record has offset 1, and compaction may remove it. */
+    private StoredBatch readUpToOffset1(long generation) {
+        StoredBatch last = record(1, generation, "key-1");
+        clients.history().onAcknowledged(1, generation, last.payload());
+        clients.history().onRead(last);
+        clients.onSeen(List.of(record(0, generation, "a"), last));
+        return last;
+    }
+
+    private void mayWarn(StoredBatch... log) {
+        clients.checkWarning(true, List.of(log), log[log.length - 1].generation());
+    }
+
+    private void mustNotWarn(StoredBatch... log) {
+        assertBreaks(Invariant.READER_IS_WARNED, () -> mayWarn(log));
     }
 
     @Test
-    @DisplayName("let a trim excuse no warning of a reader whose last record came after all breaks")
-    void warningAfterBreak() {
-        long generation = 7 + Breaks.JUMP;
-        StoredBatch last = new StoredBatch(0, 1, 1, generation, 1, batch(0, "a").payload());
-        List<StoredBatch> log = List.of(batch(2, "c"));
-        clients.history().goBackTo(clients.history().promised());
-        clients.history().onAcknowledged(0, generation, last.payload());
-        clients.history().onAppended(0, generation, cluster.givenUp.moment());
-        clients.onSeen(List.of(last));
+    @DisplayName("excuse no warning of a reader that has seen nothing, or in a partition without a break")
+    void warningWithoutBreak() {
+        clients.history().onTrimAsked(2);
+        mustNotWarn(record(2, AFTER_BREAK, "c"));
+
+        readUpToOffset1(7);
+        clients.history().goBackTo(new TreeMap<>());
+
+        mustNotWarn(record(2, 8, "c"));
+        mayWarn(record(2, AFTER_BREAK, "c"));
+    }
+
+    @Test
+    @DisplayName("excuse no warning while the log has the reader's generation up to its offset")
+    void warningAgainstLog() {
+        StoredBatch last = readUpToOffset1(7);
+        clients.history().goBackTo(new TreeMap<>());
+        mayWarn(record(0, 7, "a"), record(1, AFTER_BREAK, "b"));
+
         clients.history().onTrimAsked(2);
 
-        assertBreaks(Invariant.READER_IS_WARNED, () -> clients.checkWarning(true, log, generation + 1));
-        clients.checkWarning(true, log, generation + Breaks.JUMP);
+        mustNotWarn(last, record(2, AFTER_BREAK, "c"));
+        mustNotWarn(record(2, 7, "c"), record(3, AFTER_BREAK, "d"));
+    }
 
+    @Test
+    @DisplayName("excuse the warning about a record that a break has kept only if that break is trimmed")
+    void warningAboutKeptRecord() {
+        readUpToOffset1(7);
         clients.history().goBackTo(clients.history().promised());
+        mustNotWarn(record(0, 7, "a"), record(2, AFTER_BREAK, "key-1"));
+        mustNotWarn(record(2, AFTER_BREAK, "key-1"));
 
-        clients.checkWarning(true, log, generation + 1);
+        clients.history().onTrimAsked(2);
+
+        mustNotWarn(record(2, 8, "c"), record(3, AFTER_BREAK, "d"));
+        mayWarn(record(2, AFTER_BREAK, "c"));
+    }
+
+    @ParameterizedTest(name = "answered with generation {0}")
+    @ValueSource(longs = {0, AFTER_BREAK})
+    @DisplayName("excuse the warning about a record that a break has lost, and the writer has appended again:")
+    void warningAboutRepeatedRecord(long answered) {
+        StoredBatch last = readUpToOffset1(7);
+        clients.history().goBackTo(new TreeMap<>());
+        clients.history().onAcknowledged(1, answered, last.payload());
+
+        mayWarn(record(0, 7, "a"), record(2, AFTER_BREAK, "key-1"));
+    }
+
+    @Test
+    @DisplayName("excuse the warning about a record from after all breaks only if a loss may have taken it")
+    void warningAfterBreak() {
+        clients.history().goBackTo(new TreeMap<>());
+        readUpToOffset1(AFTER_BREAK);
+        clients.history().onTrimAsked(2);
+        cluster.givenUp.onAccepted(GROUP, new LostRecords(0, 1));
+        mustNotWarn(record(2, AFTER_BREAK + 1, "c"));
+
+        cluster.givenUp.onAccepted(GROUP, new LostRecords(1, 2));
+
+        mayWarn(record(2, AFTER_BREAK + 1, "c"));
     }
 
     @Test
