@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 
 /** The writers, readers and consumer groups of all partitions that the cluster has had in any of its lives. */
 final class ClusterClients {
@@ -231,34 +230,8 @@ final class ClusterClients {
         }
     }
 
-    /** Each replica must serve all that is promised. Returns the log of the last one. */
     List<StoredBatch> checkReplicas(PartitionClients clients) {
-        SortedMap<Long, Payload> promised = clients.history().promised();
-        List<StoredBatch> log = List.of();
-        for (UncheckedNode holder : cluster.holdersOf(clients.partition())) {
-            log = clients.readAll(cluster, List.of(holder));
-            clients.history().checkKept(promised, log, clients.horizon());
-            checkMarkers(clients, log);
-        }
-        return log;
-    }
-
-    /** A marker counts as the record at its offset, so it may stand only where the operator has accepted a loss. */
-    void checkMarkers(PartitionClients clients, List<StoredBatch> log) {
-        TopicPartition partition = clients.partition();
-        log.stream()
-                .filter(KeyedRecords::isLoss)
-                .forEach(marker -> Violation.require(
-                        LongStream.range(marker.baseOffset(), marker.nextOffset())
-                                .allMatch(offset -> cluster.givenUp.mayHaveLostAt(
-                                        partition.groupId(),
-                                        offset,
-                                        clients.history().sentMoment(offset))),
-                        Invariant.GIVEN_UP_ONLY_WHEN_LOST,
-                        "%s has empty records from offset %d to %d, and nobody has accepted the loss of all of them",
-                        partition,
-                        marker.baseOffset(),
-                        marker.nextOffset() - 1));
+        return clients.checkReplicas(cluster);
     }
 
     void awaitAppend(PartitionClients clients) {

@@ -32,8 +32,10 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -220,6 +222,33 @@ final class PartitionClients {
             return log.value();
         }
         throw Violation.of(Invariant.CONVERGENCE, "%s cannot be read: %s", partition, all);
+    }
+
+    /** Each replica must serve all that is promised. Returns the log of the last one. */
+    List<StoredBatch> checkReplicas(UncheckedCluster cluster) {
+        SortedMap<Long, Payload> promised = history.promised();
+        List<StoredBatch> log = List.of();
+        for (UncheckedNode holder : cluster.holdersOf(partition)) {
+            log = readAll(cluster, List.of(holder));
+            history.checkKept(promised, log, horizon);
+            checkMarkers(log);
+        }
+        return log;
+    }
+
+    /** A marker counts as the record at its offset, so it may stand only where the operator has accepted a loss. */
+    void checkMarkers(List<StoredBatch> log) {
+        log.stream()
+                .filter(KeyedRecords::isLoss)
+                .forEach(marker -> Violation.require(
+                        LongStream.range(marker.baseOffset(), marker.nextOffset())
+                                .allMatch(offset ->
+                                        givenUp.mayHaveLostAt(partition.groupId(), offset, history.sentMoment(offset))),
+                        Invariant.GIVEN_UP_ONLY_WHEN_LOST,
+                        "%s has empty records from offset %d to %d, and nobody has accepted the loss of all of them",
+                        partition,
+                        marker.baseOffset(),
+                        marker.nextOffset() - 1));
     }
 
     /** Returns the first linearizable answer that is about the position, and not about the replica. */

@@ -191,37 +191,35 @@ class OperatorCheckersTest {
     @Test
     @DisplayName("let a damaged partition serve empty records only at offsets whose loss was accepted, or is in doubt")
     void markerWithoutAcceptance() {
-        ClusterClients all = new ClusterClients(cluster, false);
         cluster.givenUp.onDamaged(GROUP);
-        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(clients, List.of(loss(1))));
+        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> clients.checkMarkers(List.of(loss(1))));
 
         cluster.givenUp.onAccepted(GROUP, new LostRecords(1, 2));
 
-        all.checkMarkers(clients, List.of(batch(0, "a"), loss(1)));
-        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(clients, List.of(loss(2))));
+        clients.checkMarkers(List.of(batch(0, "a"), loss(1)));
+        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> clients.checkMarkers(List.of(loss(2))));
 
         cluster.givenUp.onAsked(GROUP);
 
-        all.checkMarkers(clients, List.of(loss(2)));
+        clients.checkMarkers(List.of(loss(2)));
     }
 
     @Test
     @DisplayName("let a request in doubt excuse no empty record in the place of one that was sent after its end")
     void markerAfterRequest() {
-        ClusterClients all = new ClusterClients(cluster, false);
         cluster.givenUp.onDamaged(GROUP);
         GivenUp.Request request = cluster.givenUp.onAsked(GROUP);
         clients.history().onAppended(0, cluster.givenUp.moment());
         Commands.noteAnswer(request, refusal("the damaged records may have been given up already"));
         clients.history().onAppended(2, cluster.givenUp.moment());
 
-        all.checkMarkers(clients, List.of(loss(0), loss(1)));
-        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> all.checkMarkers(clients, List.of(loss(2))));
+        clients.checkMarkers(List.of(loss(0), loss(1)));
+        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> clients.checkMarkers(List.of(loss(2))));
 
         // The next life may go on from the copy that got the request.
         clients.history().goBackTo(clients.history().promised());
 
-        all.checkMarkers(clients, List.of(loss(2)));
+        clients.checkMarkers(List.of(loss(2)));
     }
 
     private static StoredBatch record(long offset, long generation, String key) {
