@@ -137,7 +137,8 @@ public final class LogStore implements AutoCloseable {
 
     /**
      * The state of the log at {@link #open}, or after the last {@link #resetTo} or {@link #repair}. If the log is
-     * damaged, this covers only the entries before the damage, and a replica must not join its group with it.
+     * damaged, the terms cover only the entries before the damage, and the next offset is only the log's first one. A
+     * replica must not join its group with that.
      */
     public RecoveredLog recovered() {
         return files.recovered();

@@ -75,17 +75,12 @@ final class PlanExecution {
 
     /** @throws RecoveryRefusedException if the directory is not the one on which the plan rests */
     void checkUnchanged() {
-        SurvivorReport.Builder now = Survey.of(node).toBuilder();
-        if (now.getLife().getSupersedingLife() == life.id()) {
-            // The node was started too early, and has met a survivor that has this plan.
-            now.getLifeBuilder().clearSupersededBy().clearSupersedingLife();
-        }
-        if (Survey.matches(now.build(), self.getDigest())
-                && now.getLogsList().stream().allMatch(log -> log.getTerm() < life.generation())) {
+        SurvivorReport now = Survey.of(node);
+        if (restsOn(now) || restsOn(Survey.of(node, true))) {
             return;
         }
         String changed = "the directory of node " + node.id().value() + " has changed since it was inspected";
-        int by = now.getLife().getSupersededBy();
+        int by = withoutThisPlan(now).getLife().getSupersededBy();
         if (by != 0) {
             throw new RecoveryRefusedException(
                     changed + ", and node " + by + " has gone on after another recovery or restore; this plan could"
@@ -95,6 +90,20 @@ final class PlanExecution {
         }
         throw new RecoveryRefusedException(
                 changed, "stop all survivors, inspect all of them again, and make a new plan");
+    }
+
+    private boolean restsOn(SurvivorReport report) {
+        return Survey.matches(withoutThisPlan(report), self.getDigest())
+                && report.getLogsList().stream().allMatch(log -> log.getTerm() < life.generation());
+    }
+
+    /** The node may have been started too early, and have met a survivor that has this plan. */
+    private SurvivorReport withoutThisPlan(SurvivorReport report) {
+        SurvivorReport.Builder without = report.toBuilder();
+        if (report.getLife().getSupersedingLife() == life.id()) {
+            without.getLifeBuilder().clearSupersededBy().clearSupersedingLife();
+        }
+        return without.build();
     }
 
     void run() {

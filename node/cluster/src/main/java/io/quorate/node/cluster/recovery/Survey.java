@@ -51,6 +51,7 @@ final class Survey {
     private static final int READ_BYTES = 1 << 20;
 
     private final StoppedNode node;
+    private final boolean isAsInEarlierReleases;
     private final Journal journal;
     private final KnownPeers known;
     private final Map<Long, Long> committed;
@@ -58,8 +59,9 @@ final class Survey {
     private final Map<Long, PlannedGroup> restarted = new TreeMap<>();
     private final SurvivorReport.Builder report = SurvivorReport.newBuilder();
 
-    private Survey(StoppedNode node) {
+    private Survey(StoppedNode node, boolean isAsInEarlierReleases) {
         this.node = node;
+        this.isAsInEarlierReleases = isAsInEarlierReleases;
         journal = node.readJournal();
         known = node.peers().read().orElse(KnownPeers.EMPTY);
         committed = node.committed().read();
@@ -69,8 +71,16 @@ final class Survey {
 
     /** @throws StorageException if the directory cannot be read, or a newer release wrote it */
     static SurvivorReport of(StoppedNode node) {
+        return of(node, false);
+    }
+
+    /**
+     * @param isAsInEarlierReleases if so, a log whose damage shows as it is opened has its first offset as the next one.
+     *     A plan from the reports of those releases rests on that number
+     */
+    static SurvivorReport of(StoppedNode node, boolean isAsInEarlierReleases) {
         try {
-            return new Survey(node).run();
+            return new Survey(node, isAsInEarlierReleases).run();
         } catch (UnreadableLogException unreadable) {
             throw new StorageException(node.root(), "this release cannot read the cluster's registry", unreadable);
         }
@@ -297,12 +307,12 @@ final class Survey {
         return tenure;
     }
 
-    private static SurveyedLog.Builder intactPart(LogStore store, Optional<Damage> damage) {
+    private SurveyedLog.Builder intactPart(LogStore store, Optional<Damage> damage) {
         TermStarts terms = store.recovered().terms();
         long last = damage.map(found -> Math.min(found.firstIndex() - 1, terms.lastIndex()))
                 .orElse(terms.lastIndex());
         long nextOffset = store.recovered().nextOffset();
-        if (last < terms.lastIndex()) {
+        if (isAsInEarlierReleases ? last < terms.lastIndex() : damage.isPresent()) {
             nextOffset = last < store.firstIndex()
                     ? store.firstOffset()
                     : store.read(last, last, 1).get(0).nextOffset();

@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.quorate.internal.v1.SurveyedLog;
+import io.quorate.internal.v1.SurvivorReport;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.recovery.Plan;
@@ -17,9 +20,15 @@ import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.VirtualRecovery;
 import io.quorate.raft.log.EntryType;
+import io.quorate.wire.bytes.Checksums;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -32,6 +41,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LongerDamagedLogTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final String GONE = "gone";
+    private static final String REPORT = "quorate-report-1 ";
 
     private final VirtualCluster cluster = VirtualCluster.started(3);
     private final VirtualRecovery operator = new VirtualRecovery(cluster);
@@ -62,6 +72,11 @@ class LongerDamagedLogTest {
 
         assertTrue(
                 refusal.contains("orders/0 is intact on node " + survivors[0] + " but ends before offset 6"), refusal);
+        int firstDamaged = damaged.replace("h", "").charAt(0) - '0';
+        assertTrue(refusal.contains(" from offset " + firstDamaged), refusal);
+        assertEquals(
+                keep == Recovery.Keep.LONGER ? firstDamaged : 6,
+                plan.groups().get(1).nextOffset());
         assertEquals(kept, served(), plan.describe()::toString);
         int other = survivors[keep == Recovery.Keep.LONGER ? 0 : 1];
         assertTrue(plan.describe().toString().contains("-N of nodes [" + other + "]"), plan.describe()::toString);
@@ -91,6 +106,37 @@ class LongerDamagedLogTest {
         operator.recover(operator.planFrom(Optional.of(Recovery.Keep.LONGER), survivors[0]), survivors[0]);
 
         assertEquals("0x23456x8", served());
+    }
+
+    @Test
+    @DisplayName("applies a plan from the report of an earlier release, which put the damage at the log's first offset")
+    void earlierRelease() throws InvalidProtocolBufferException {
+        damage(false, "", "7", GONE);
+        SurvivorReport.Builder earlier = SurvivorReport.parseFrom(bodyOf(inspect(nodes.get(1)))).toBuilder();
+        SurveyedLog.Builder log = earlier.getLogsBuilder(1);
+        assertEquals(7, log.getNextOffset());
+        log.clearNextOffset().clearCommittedOffset();
+        String reports = inspect(nodes.get(0)) + "\n" + lineOf(earlier.build().toByteArray());
+
+        operator.recover(
+                Recovery.plan(reports, Set.of(nodes.get(2).id().value()), 1, cluster.currentTimeMillis()), survivors);
+
+        assertEquals("0123456x8", served());
+    }
+
+    private static String inspect(VirtualNode node) {
+        return Recovery.inspect(node.disk(), Path.of("/data")).orElseThrow().line();
+    }
+
+    private static byte[] bodyOf(String line) {
+        byte[] checked = Base64.getDecoder().decode(line.substring(REPORT.length()));
+        return Arrays.copyOf(checked, checked.length - Integer.BYTES);
+    }
+
+    private static String lineOf(byte[] body) {
+        ByteBuffer checked =
+                ByteBuffer.allocate(body.length + Integer.BYTES).put(body).putInt(Checksums.of(body));
+        return REPORT + Base64.getEncoder().encodeToString(checked.array());
     }
 
     private String assertNeedsChoice(int... from) {
