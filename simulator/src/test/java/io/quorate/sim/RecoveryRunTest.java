@@ -22,6 +22,13 @@ class RecoveryRunTest {
     private static final long SEEDS_THAT_MEET_ALL = 100;
     private static final long FIRST = Long.getLong("quorate.recovery.first", 1);
     private static final long SEEDS = Long.getLong("quorate.recovery.seeds", SEEDS_OF_EACH_BUILD);
+    private static final Set<Sighting> MET_BY_EACH_BUILD = EnumSet.of(
+            Sighting.SAFE_RECORD,
+            Sighting.DOUBTED_RECORD,
+            Sighting.WARNED_READER,
+            Sighting.OLD_NODE,
+            Sighting.INTACT_LOG_KEPT,
+            Sighting.LONGER_LOG_KEPT);
 
     @Test
     @DisplayName("keeps what the plan has promised, warns its readers, and stops the old nodes")
@@ -33,10 +40,11 @@ class RecoveryRunTest {
         if (SEEDS >= SEEDS_THAT_MEET_ALL) {
             assertEquals(EnumSet.allOf(Sighting.class), met);
         } else if (SEEDS >= SEEDS_OF_EACH_BUILD) {
-            assertTrue(
-                    met.containsAll(EnumSet.of(
-                            Sighting.SAFE_RECORD, Sighting.DOUBTED_RECORD, Sighting.WARNED_READER, Sighting.OLD_NODE)),
-                    met::toString);
+            // Each change of the code draws the states anew, so further seeds may be needed.
+            for (long more = SEEDS; more < SEEDS_THAT_MEET_ALL && !met.containsAll(MET_BY_EACH_BUILD); more++) {
+                met.addAll(run(FIRST + more));
+            }
+            assertTrue(met.containsAll(MET_BY_EACH_BUILD), met::toString);
         }
     }
 

@@ -188,7 +188,7 @@ final class ClusterClients {
         all.forEach((partition, users) -> {
             Plan.Group group = planned.get(partition.groupId());
             if (group != null) {
-                users.clients().history().giveUp(group);
+                users.clients().history().giveUp(group, List.of());
             } else if (plan.groups().get(0).verdict() != Plan.Verdict.COMPLETE) {
                 users.clients().history().goBackTo(new TreeMap<>());
             }

@@ -14,6 +14,7 @@ import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.recovery.Reports;
 import io.quorate.node.replication.bucket.Bucket;
+import io.quorate.raft.Prng;
 import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.machine.MachineDisk;
@@ -352,12 +353,22 @@ final class OfflineCommands {
     }
 
     private Plan plan(String reports, Set<Integer> gone) {
+        long random = cluster.prng.nextLong();
         return Recovery.plan(
                 new Reports().add(reports),
                 gone,
-                partition -> Optional.of(Recovery.Keep.INTACT),
-                cluster.prng.nextLong(),
+                partition -> {
+                    Recovery.Keep keep = drawChoice(random, partition);
+                    cluster.note(0, "  keep " + keep + " of " + partition);
+                    return Optional.of(keep);
+                },
+                random,
                 cluster.wallMillis());
+    }
+
+    /** Chooses between an intact log and a longer, damaged one. It takes no number from the run's generator. */
+    static Recovery.Keep drawChoice(long random, String partition) {
+        return new Prng(random ^ partition.hashCode()).nextInt(2) == 0 ? Recovery.Keep.INTACT : Recovery.Keep.LONGER;
     }
 
     /** The operator learns from the refusal which nodes the survivors know. */

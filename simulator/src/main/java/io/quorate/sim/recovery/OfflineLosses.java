@@ -10,17 +10,26 @@ import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.node.replication.partition.PartitionLog;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.machine.MachineDisk;
 import io.quorate.sim.machine.SimulatedNode;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Finds the offsets that a command on a stopped node gives up, since no observer hears of them. It changes no disk. */
+/** Reads the logs of stopped nodes, to find what a command gives up there: no observer hears of it. It changes no disk. */
 final class OfflineLosses {
+    record Log(int node, EntryId last, List<StoredBatch> records) {}
+
     private OfflineLosses() {}
 
     /** Call it before the loss of the journal is accepted. */
@@ -57,11 +66,30 @@ final class OfflineLosses {
         return losses;
     }
 
-    private static long endOf(long groupId, int node, SimulatedDisk copy) {
+    /** Reads a log that has no damage. It is empty if the node has none. */
+    static Log read(long groupId, int node, SimulatedDisk disk) {
+        try (LogStore log = open(groupId, node, disk.snapshot(0))) {
+            EntryId last = log.recovered().terms().last();
+            List<StoredBatch> records = new ArrayList<>();
+            for (long index = log.firstIndex(); index <= last.index(); index++) {
+                LogEntry entry = log.read(index, index, 0).get(0);
+                if (entry.type() == EntryType.RECORDS) {
+                    records.add(PartitionLog.batchOf(entry));
+                }
+            }
+            return new Log(node, last, records);
+        }
+    }
+
+    private static LogStore open(long groupId, int node, SimulatedDisk copy) {
         StoreIdentity identity = new StoreIdentity(SimulatedNode.CLUSTER_ID, node, groupId);
-        try (LogStore log = Journal.read(copy, MachineDisk.DATA_DIRECTORY, new WriteBuffer(4096))
+        return Journal.read(copy, MachineDisk.DATA_DIRECTORY, new WriteBuffer(4096))
                 .copyFor(groupId)
-                .openLog(copy, identity, LogStoreConfig.DEFAULT.asOneOf(1), Runnable::run)) {
+                .openLog(copy, identity, LogStoreConfig.DEFAULT.asOneOf(1), Runnable::run);
+    }
+
+    private static long endOf(long groupId, int node, SimulatedDisk copy) {
+        try (LogStore log = open(groupId, node, copy)) {
             return log.recovered().nextOffset();
         }
     }

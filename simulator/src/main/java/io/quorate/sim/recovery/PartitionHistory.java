@@ -190,23 +190,31 @@ final class PartitionHistory {
         served.putAll(kept);
     }
 
-    /** Begins a life with the records for which the plan vouches. Returns the number of the others. */
-    int giveUp(Plan.Group planned) {
+    /**
+     * Begins a life with the records for which the plan vouches. Returns the number of the others.
+     *
+     * @param chosen the records of the log that the plan keeps, as far as they are known. They stay promised. A deposed
+     *     leader may have an earlier attempt at the same offset, which lacks the entries before the acknowledged one
+     */
+    int giveUp(Plan.Group planned, List<StoredBatch> chosen) {
         int before = promised.size();
-        goBackTo(
-                planned.verdict() == Plan.Verdict.COMPLETE
-                        ? promised()
-                        : promised().headMap(planned.safeOffset()));
+        SortedMap<Long, Payload> kept = promised();
+        if (planned.verdict() != Plan.Verdict.COMPLETE) {
+            Set<Long> offsets = new TreeSet<>();
+            chosen.stream().filter(this::hasInSameGeneration).forEach(entry -> offsets.add(entry.baseOffset()));
+            kept.tailMap(planned.safeOffset()).keySet().retainAll(offsets);
+        }
+        goBackTo(kept);
         return before - promised.size();
     }
 
     /**
-     * Returns the number of acknowledged records, all of which the log has, unless they are compacted.
+     * The log must have all acknowledged records, unless they are compacted.
      *
      * @param before the promised records from before the log was read
      * @param horizon of the replica that has served the log
      */
-    int checkKept(SortedMap<Long, Payload> before, List<StoredBatch> log, long horizon) {
+    void checkKept(SortedMap<Long, Payload> before, List<StoredBatch> log, long horizon) {
         SortedMap<Long, StoredBatch> stored = new TreeMap<>();
         log.forEach(entry -> stored.put(entry.baseOffset(), entry));
         // The records that it has are compared when they are read.
@@ -217,6 +225,5 @@ final class PartitionHistory {
                         "%s lacks the record that was acknowledged at offset %d",
                         partition,
                         offset));
-        return before.size();
     }
 }

@@ -5,6 +5,7 @@ import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
@@ -12,8 +13,9 @@ import io.quorate.node.cluster.metadata.MetadataLimits;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.cluster.recovery.Reports;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.raft.Prng;
-import io.quorate.raft.log.Payload;
+import io.quorate.raft.log.EntryId;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.MachineDisk;
@@ -21,6 +23,7 @@ import io.quorate.sim.machine.UncheckedNode;
 import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.time.Timeline;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -37,8 +40,9 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>Clients write and read while nodes crash, links fail and partitions move.
- *   <li>Some nodes, usually most, are lost. The survivors may lag, may be restarted, and may have rot.
- *   <li>An operator inspects, plans and applies. The power fails while a plan is applied.
+ *   <li>Some nodes, usually most, are lost. The survivors may lag, may be restarted, and may have rot. One seed in
+ *       three leaves two replicas of a partition, of which the longer one rots.
+ *   <li>An operator inspects, chooses between logs, plans and applies. The power fails while a plan is applied.
  *   <li>The survivors start. Lost nodes return on their old disks, and must stop.
  *   <li>Empty nodes are readmitted, until every group has all its replicas.
  * </ol>
@@ -55,6 +59,8 @@ public final class RecoveryRun {
         INTERRUPTED_APPLY,
         OLD_NODE,
         ROT,
+        INTACT_LOG_KEPT,
+        LONGER_LOG_KEPT,
         SECOND_RECOVERY
     }
 
@@ -69,10 +75,22 @@ public final class RecoveryRun {
 
     private final TransactionClients transactions;
     private final Set<Sighting> sightings = EnumSet.noneOf(Sighting.class);
+    private final boolean rotsLongerLog;
+
+    /** By group id: the survivors' logs as they were before any rot. */
+    private final Map<Long, List<OfflineLosses.Log>> logs = new TreeMap<>();
+
+    /** The operator's choices in the last plan, by the partition's name. */
+    private final Map<String, Recovery.Keep> choices = new TreeMap<>();
+
+    /** The id of the survivor whose disk has rotted last. */
+    private int rottenNode;
+
     private int topics;
 
     private RecoveryRun(long seed) {
         prng = new Prng(seed);
+        rotsLongerLog = seed % 3 == 0;
         SimulationOptions options =
                 SimulationOptions.draw(prng.split(), Set.of()).calm();
         int founders = prng.nextInt(3) > 0 ? 3 : seed % 2 == 0 ? 7 : 5;
@@ -99,7 +117,7 @@ public final class RecoveryRun {
 
     private void loseAndRecover() {
         work(500 + prng.nextInt(2_000), true);
-        List<UncheckedNode> survivors = loseNodes();
+        List<UncheckedNode> survivors = rotsLongerLog ? loseAllButTwoReplicas() : loseNodes();
         Plan plan = plan(survivors);
         survivors.forEach(survivor -> apply(plan, survivor));
         believe(plan);
@@ -193,17 +211,59 @@ public final class RecoveryRun {
         gone.forEach(UncheckedNode::crash);
         cluster.heal();
         work(prng.nextInt(500), false);
+        stop(survivors);
+        if (prng.nextInt(4) == 0) {
+            rot(cluster.any(survivors), cluster.any(List.copyOf(clients.keySet())));
+        }
+        return survivors;
+    }
+
+    /** One survivor lags, and the other one rots. Chance alone hardly ever leaves the operator that choice. */
+    private List<UncheckedNode> loseAllButTwoReplicas() {
+        cluster.heal();
+        // Only sealed segments rot, so both logs need some.
+        work(3_000, false);
+        List<TopicPartition> replicated = clients.values().stream()
+                .map(PartitionClients::partition)
+                .filter(partition -> cluster.holdersOf(partition).size() > 1)
+                .toList();
+        if (replicated.isEmpty()) {
+            return loseNodes();
+        }
+        TopicPartition victim = cluster.any(replicated);
+        List<UncheckedNode> survivors = cluster.some(2, cluster.holdersOf(victim));
+        cluster.cutOff(survivors.subList(0, 1));
+        work(500 + prng.nextInt(2_000), false);
+        nodes.stream().filter(node -> !survivors.contains(node)).forEach(gone::add);
+        gone.forEach(UncheckedNode::crash);
+        stop(survivors);
+        cluster.heal();
+        rot(survivors.get(1), victim.groupId());
+        return survivors;
+    }
+
+    private void stop(List<UncheckedNode> survivors) {
         survivors.stream()
                 .filter(node -> prng.nextInt(4) > 0)
                 .forEach(node -> node.onLoop(runtime -> runtime.noteCommitted(() -> {})));
         cluster.pass(UncheckedCluster.STEP_MILLIS);
         survivors.forEach(UncheckedNode::crash);
-        if (prng.nextInt(4) == 0
-                && cluster.rot(cluster.any(survivors).disk(), cluster.any(List.copyOf(clients.keySet())), prng)) {
-            sightings.add(Sighting.ROT);
-            clients.values().forEach(partition -> partition.history().onDamage());
+        for (long groupId : clients.keySet()) {
+            logs.put(
+                    groupId,
+                    survivors.stream()
+                            .map(node -> OfflineLosses.read(groupId, node.id(), node.disk()))
+                            .toList());
         }
-        return survivors;
+    }
+
+    private void rot(UncheckedNode node, long groupId) {
+        if (cluster.rot(node.disk(), groupId, prng)) {
+            sightings.add(Sighting.ROT);
+            rottenNode = node.id();
+            Objects.requireNonNull(clients.get(groupId)).history().onDamage();
+            cluster.givenUp.onDamaged(groupId);
+        }
     }
 
     // ---- the recovery
@@ -215,11 +275,14 @@ public final class RecoveryRun {
                         .line())
                 .collect(Collectors.joining("\n"));
         Set<Integer> ids = gone.stream().map(UncheckedNode::id).collect(Collectors.toCollection(TreeSet::new));
+        long random = prng.nextLong();
+        choices.clear();
         return Recovery.plan(
                 new Reports().add(reports),
                 ids,
-                partition -> Optional.of(Recovery.Keep.INTACT),
-                prng.nextLong(),
+                partition -> Optional.of(
+                        choices.computeIfAbsent(partition, name -> OfflineCommands.drawChoice(random, name))),
+                random,
                 cluster.wallMillis());
     }
 
@@ -256,10 +319,31 @@ public final class RecoveryRun {
         clients.forEach((groupId, partition) -> {
             Plan.Group group = Objects.requireNonNull(planned.get(groupId));
             sightings.add(Sighting.valueOf(group.verdict().name()));
-            if (partition.history().giveUp(group) > 0) {
+            if (partition.history().giveUp(group, recordsToKeep(group.name())) > 0) {
                 sightings.add(Sighting.DOUBTED_RECORD);
             }
         });
+        // One flipped bit costs one entry, and that has at most one record.
+        Map<Long, LostRecords> announced = new TreeMap<>();
+        plan.damagedGroups()
+                .forEach(group -> announced.put(
+                        group.name().groupId(), new LostRecords(group.nextOffset(), group.nextOffset() + 1)));
+        cluster.givenUp.onRecovery(announced);
+    }
+
+    /** Those of the newest log, also behind its damage. Only the operator may give that log up for an intact one. */
+    private List<StoredBatch> recordsToKeep(GroupName group) {
+        Recovery.Keep choice = choices.get(group.label());
+        if (choice != null) {
+            sightings.add(choice == Recovery.Keep.INTACT ? Sighting.INTACT_LOG_KEPT : Sighting.LONGER_LOG_KEPT);
+        }
+        return Objects.requireNonNull(logs.get(group.groupId())).stream()
+                .filter(log -> choice != Recovery.Keep.INTACT || log.node() != rottenNode)
+                .max(Comparator.comparing(
+                        OfflineLosses.Log::last,
+                        Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index)))
+                .orElseThrow()
+                .records();
     }
 
     // ---- after the recovery
@@ -315,11 +399,10 @@ public final class RecoveryRun {
     }
 
     private void check(PartitionClients partition) {
-        SortedMap<Long, Payload> promised = partition.history().promised();
-        List<StoredBatch> log = partition.readAll(cluster, nodes);
-        if (partition.history().checkKept(promised, log, 0) > 0) {
+        if (!partition.history().promised().isEmpty()) {
             sightings.add(Sighting.SAFE_RECORD);
         }
+        List<StoredBatch> log = partition.checkReplicas(cluster);
         if (partition.checkReader(cluster, log)) {
             sightings.add(Sighting.WARNED_READER);
         }

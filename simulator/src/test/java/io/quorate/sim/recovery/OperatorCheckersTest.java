@@ -17,6 +17,8 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.raft.Prng;
@@ -307,6 +309,24 @@ class OperatorCheckersTest {
         cluster.givenUp.onAccepted(GROUP, new LostRecords(1, 2));
 
         mayWarn(record(2, AFTER_BREAK + 1, "c"));
+    }
+
+    @Test
+    @DisplayName("demand the acknowledged records of the log that a recovery keeps, also behind the plan's safe offset")
+    void recordsBehindDamage() {
+        List<StoredBatch> written = List.of(batch(0, "a"), batch(1, "b"), batch(2, "c"), batch(3, "d"));
+        PartitionHistory history = clients.history();
+        written.forEach(each -> history.onAcknowledged(each.baseOffset(), 1, each.payload()));
+
+        // The kept log has another attempt at offset 3.
+        history.giveUp(
+                new Plan.Group(new GroupName(GROUP, "topic", 0), Plan.Verdict.MAY_LACK, 1, 1),
+                List.of(written.get(2), record(3, 2, "d")));
+
+        history.checkKept(history.promised(), List.of(written.get(0), loss(1), written.get(2)), 0);
+        assertBreaks(
+                Invariant.ACKNOWLEDGED_IS_IN_LOG,
+                () -> history.checkKept(history.promised(), List.of(written.get(0), loss(1)), 0));
     }
 
     @Test
