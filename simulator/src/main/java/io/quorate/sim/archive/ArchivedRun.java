@@ -214,13 +214,13 @@ public final class ArchivedRun implements Workload.Addition {
             return List.of(unmended.get());
         }
         if (obsolete.isEmpty()) {
-            obsolete = Optional.of(awaitsDeletions ? checker.findObsolete() : List.of());
+            obsolete = Optional.of(awaitsDeletions ? checker.objects().findObsolete() : List.of());
         }
         Ageing ageing = Ageing.of(nodes);
         return Stream.concat(
                         obsolete.get().stream()
                                 .filter(checker.bucket().objects()::containsKey)
-                                .filter(key -> checker.willExpire(key, ageing))
+                                .filter(key -> checker.objects().willExpire(key, ageing))
                                 .filter(key -> clients.checker().oracles().stream()
                                         .noneMatch(group -> isHeldOriginal(group, key)))
                                 .map(key -> "the bucket keeps " + key),

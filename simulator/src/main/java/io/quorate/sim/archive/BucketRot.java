@@ -157,7 +157,7 @@ final class BucketRot {
     private boolean isOfExpiredFolder(ArchiveDamage fault, ClusterView view) {
         return view.localGroups().stream()
                 .anyMatch(group -> clients.checker().isGone(group.groupId())
-                        && checker.hasExpired(group.groupId())
+                        && checker.objects().hasExpired(group.groupId())
                         && fault.getPartition().equals(group.topic() + "/" + group.partition()));
     }
 

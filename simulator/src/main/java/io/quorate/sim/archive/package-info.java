@@ -6,8 +6,9 @@
  *
  * <ol>
  *   <li>{@code AppliedEntries} and {@code TrueLog}: the truth
- *   <li>{@code ArchiveChecker}: when the bucket is checked
- *   <li>{@code ManifestChecker}, {@code RestoreChecker} and {@code WholeTransactions}: the rules
+ *   <li>{@code ArchiveChecker} and {@code RestoreAttempts}: when the bucket is checked, and for which times
+ *   <li>{@code ManifestChecker} and {@code ObjectChecker}: the rules for writing and deleting
+ *   <li>{@code PointChecker}, {@code RestoreChecker} and {@code WholeTransactions}: the rules for a restore
  *   <li>{@code Gaps}: the times that a restore may refuse
  *   <li>{@code ArchivedRun}: the faults of the bucket, and the end of a run
  * </ol>

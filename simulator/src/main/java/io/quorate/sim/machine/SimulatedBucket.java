@@ -8,6 +8,7 @@ import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.bucket.BucketException;
+import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.raft.Prng;
 import io.quorate.sim.coverage.RareState;
@@ -22,6 +23,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -143,6 +145,12 @@ public final class SimulatedBucket {
         return Collections.unmodifiableNavigableMap(objects);
     }
 
+    /** The folder of this key, as {@link #direct} reaches it. */
+    public BucketShelf shelfOf(String key) {
+        String[] path = key.split("/");
+        return new BucketShelf(direct(), HexFormat.fromHexDigitsToLong(path[0]), path[1]);
+    }
+
     // ---- faults
 
     /** While the bucket is calm, its calls are quick, and fail only in an outage. */
@@ -188,6 +196,11 @@ public final class SimulatedBucket {
     /** Whether any object was lost or damaged in this run. */
     public boolean hasRotted() {
         return !everSpoilt.isEmpty();
+    }
+
+    /** @param groupFolder the start of its keys */
+    public boolean hasRotted(String groupFolder) {
+        return everSpoilt.stream().anyMatch(key -> key.startsWith(groupFolder));
     }
 
     public void beginOutage(int node) {

@@ -235,7 +235,9 @@ class ArchiveCheckerTest {
 
         checker.bucket().spoil(putPack(rottedId, apply(rottedId, 1, 1)));
 
-        assertEquals(isDemanded, checker.findObsolete().contains(shelf(OTHER).keyOf(replaced.name())));
+        assertEquals(
+                isDemanded,
+                checker.objects().findObsolete().contains(shelf(OTHER).keyOf(replaced.name())));
     }
 
     @ParameterizedTest(name = "{0} ms ahead: {1}")
@@ -248,7 +250,7 @@ class ArchiveCheckerTest {
 
         Ageing ageing = new Ageing(false, List.of(new ClockView(START, 3_600_000, 0, 0, 0)));
 
-        assertEquals(isDemanded, checker.willExpire(shelf(OTHER).keyOf(replaced.name()), ageing));
+        assertEquals(isDemanded, checker.objects().willExpire(shelf(OTHER).keyOf(replaced.name()), ageing));
     }
 
     @ParameterizedTest(name = "the entry is {0}")
