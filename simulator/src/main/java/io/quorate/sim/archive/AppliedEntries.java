@@ -5,9 +5,11 @@ import static io.quorate.sim.invariant.Violation.require;
 
 import io.quorate.node.api.Breaks;
 import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.sim.invariant.Invariant;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -159,6 +161,14 @@ final class AppliedEntries {
                 .mapToLong(Applied::millis)
                 .findFirst()
                 .orElse(Long.MAX_VALUE);
+    }
+
+    /** Whether a command has this text, such as the name of a transaction. */
+    boolean mentions(String text) {
+        return present().entries().stream()
+                .filter(entry -> entry.type() == EntryType.COMMAND)
+                .anyMatch(
+                        entry -> new String(entry.payload().toByteArray(), StandardCharsets.ISO_8859_1).contains(text));
     }
 
     /** The history that the present life has applied last. */

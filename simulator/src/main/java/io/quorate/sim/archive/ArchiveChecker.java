@@ -56,6 +56,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     private final GivenUp givenUp;
     private final ManifestChecker manifests = new ManifestChecker();
     private final Gaps gaps = new Gaps();
+    private final RotEffects rot;
     private final ObjectChecker objects;
     private final RestoreAttempts restores;
 
@@ -101,13 +102,19 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         this.latestClock = latestClock;
         this.givenUp = givenUp;
         this.bucket = new SimulatedBucket(time, prng.split(), sightings, timeline, this);
-        this.objects = new ObjectChecker(bucket, manifests, () -> folder, this::fail);
+        this.rot = new RotEffects(bucket, this::appliedIn);
+        this.objects = new ObjectChecker(bucket, rot, manifests, () -> folder, this::fail);
         PointChecker points = new PointChecker(sightings, givenUp, this::appliedIn, areClocksRight, leadMillis);
-        this.restores = new RestoreAttempts(time, prng, sightings, areClocksRight, bucket, gaps, points, objects);
+        this.restores = new RestoreAttempts(
+                time, prng, sightings, areClocksRight, bucket, gaps, rot, this::appliedIn, points, objects);
     }
 
     public SimulatedBucket bucket() {
         return bucket;
+    }
+
+    RotEffects rot() {
+        return rot;
     }
 
     ObjectChecker objects() {
@@ -261,6 +268,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
                 manifests.onAnswered(shelf, node);
             }
             ArchiveManifest manifest = ArchiveManifest.get(shelf, name);
+            rot.onManifest(shelf, manifest);
             gaps.onManifest(shelf, manifest, untilMillis, leadMillis.getAsLong());
             noteJoin(shelf, manifest.base().packs());
             long term = applied.last(any -> true).term();
@@ -296,7 +304,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         if (changed.isEmpty()) {
             time.schedule(1_000_000L * prng.nextInt(2 * LOOK_MILLIS), "look-at-bucket", () -> judge.accept(this::look));
         }
-        changed.add(key.substring(0, key.lastIndexOf('/') + 1));
+        changed.add(RotEffects.folderOf(key));
     }
 
     // ---- checks

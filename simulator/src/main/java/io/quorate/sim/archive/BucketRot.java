@@ -16,7 +16,6 @@ import io.quorate.v1.ArchiveDamage;
 import io.quorate.v1.ArchiveHarm;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Loses and damages the objects of groups, and compares the status with the truth. It spares the only copy of a record, so the
@@ -32,6 +31,7 @@ final class BucketRot {
     private static final int OBJECTS_MAX = 12;
 
     private final ArchiveChecker checker;
+    private final DamageChecker damage;
     private final SimulatedBucket bucket;
     private final List<SimulatedNode> nodes;
     private final Clients clients;
@@ -55,6 +55,7 @@ final class BucketRot {
             boolean rots,
             boolean isTiered) {
         this.checker = checker;
+        this.damage = new DamageChecker(checker.rot(), PASS_MILLIS + SLACK_MILLIS);
         this.bucket = checker.bucket();
         this.nodes = nodes;
         this.clients = clients;
@@ -118,8 +119,11 @@ final class BucketRot {
                 .flatMap(view -> view.ofServices().getArchive().getDamageList().stream()
                         .filter(fault -> !isOfExpiredFolder(fault, view)))
                 .toList();
-        checkCauses(named, bucket.everSpoilt(), nodes.stream().allMatch(node -> node.clock()
-                .isRight()));
+        damage.check(
+                named,
+                nodes.stream().allMatch(node -> node.clock().isRight()),
+                silentSinceMillis >= 0,
+                clients.time().nowMillis());
         if (bucket.hasRotted() && silentSinceMillis >= 0 && unrestorable.isPresent()) {
             unrestorable = checker.whyNotRestorable();
             long now = clients.time().nowMillis();
@@ -132,24 +136,6 @@ final class BucketRot {
                     Invariant.DAMAGE_IN_BUCKET_IS_NAMED,
                     "the status names no damage, but %s",
                     unrestorable.orElse(""));
-        }
-    }
-
-    /**
-     * A cause begins with the key of an object or of its group's folder. Rot excuses only the faults of that folder.
-     *
-     * @param areClocksRight if not, the nodes disagree about the times that have expired
-     */
-    static void checkCauses(List<ArchiveDamage> named, Set<String> spoiltKeys, boolean areClocksRight) {
-        for (ArchiveDamage fault : named) {
-            require(
-                    (fault.getBeforeMs() > 0 && !areClocksRight)
-                            || spoiltKeys.stream()
-                                    .map(key -> key.substring(0, key.lastIndexOf('/') + 1))
-                                    .anyMatch(fault.getCause()::startsWith),
-                    Invariant.DAMAGE_IN_BUCKET_IS_NAMED,
-                    "the objects of a group are intact, but the status names %s",
-                    fault);
         }
     }
 

@@ -9,8 +9,10 @@ import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.bucket.BucketShelf;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -34,6 +36,9 @@ final class Gaps {
     /** Those of the present life. */
     private final List<Gap> gaps = new ArrayList<>();
 
+    /** By folder and time of each manifest that ends a gap, whatever its cause: the gap begins after this index. */
+    private final Map<Map.Entry<String, Long>, Long> starts = new HashMap<>();
+
     /** A node whose disk is low has applied the group's log up to this index. */
     void onLowDisk(long groupId, long appliedIndex) {
         unprotectedIndexes.merge(groupId, appliedIndex, Math::max);
@@ -55,6 +60,7 @@ final class Gaps {
         if (manifest.wholeSinceMillis() != manifest.madeMillis()) {
             return;
         }
+        starts.merge(Map.entry(shelf.keyOf(""), manifest.madeMillis()), snapshotIndexOfParent(manifest), Math::min);
         long groupId = Long.parseLong(shelf.group());
         long generation = manifest.base().name().generation();
         if (ArchivedLog.list(shelf).items().stream()
@@ -65,6 +71,11 @@ final class Gaps {
             long fromMillis = vouchedUntilMillis(shelf, groupId) - leadMillis;
             gaps.add(new Gap(shelf.keyOf(""), fromMillis, manifest.madeMillis(), false));
         }
+    }
+
+    /** The gap that has ended at this time begins after this index. */
+    long indexBefore(String folder, long untilMillis) {
+        return Objects.requireNonNull(starts.get(Map.entry(folder, untilMillis)));
     }
 
     /** The gap begins after this index. The tail tells no more, because the leader may not have listed all of it. */

@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 /** Checks that no object goes while a manifest or a replica needs it, and finds the objects that must go. */
 final class ObjectChecker {
     private final SimulatedBucket bucket;
+    private final RotEffects rot;
     private final ManifestChecker manifests;
     private final Consumer<Violation> fail;
 
@@ -43,8 +44,14 @@ final class ObjectChecker {
     /** The ids of the deleted groups whose folders a node has begun to empty. */
     private final Set<String> expired = new TreeSet<>();
 
-    ObjectChecker(SimulatedBucket bucket, ManifestChecker manifests, LongSupplier folder, Consumer<Violation> fail) {
+    ObjectChecker(
+            SimulatedBucket bucket,
+            RotEffects rot,
+            ManifestChecker manifests,
+            LongSupplier folder,
+            Consumer<Violation> fail) {
         this.bucket = bucket;
+        this.rot = rot;
         this.manifests = manifests;
         this.folder = folder;
         this.fail = fail;
@@ -119,19 +126,19 @@ final class ObjectChecker {
         }
     }
 
-    /** The next leader continues it. If rot has taken a manifest, the newest one that is left may have outlived its objects. */
+    /** The next leader continues it. */
     void checkNewestManifest(BucketShelf shelf) {
-        if (bucket.everSpoilt().stream()
-                .anyMatch(key -> key.startsWith(shelf.keyOf("")) && key.endsWith(Manifest.SUFFIX))) {
+        ArchivedLog log = ArchivedLog.list(shelf);
+        if (log.manifests().stream().limit(1).anyMatch(item -> bucket.isSpoilt(shelf.keyOf(item.name())))) {
             return;
         }
-        ArchiveManifest newest = ArchivedLog.list(shelf).newestManifest();
+        ArchiveManifest newest = log.newestManifest();
         Stream.concat(
                         newest.base().packs().stream()
                                 .flatMap(pack -> pack.location().stream())
                                 .map(shelf::keyOfPack),
                         newest.snapshot().stream().map(at -> shelf.keyOf(at.name(Manifest.SNAPSHOT_SUFFIX))))
-                .filter(key -> !bucket.wasSpoilt(key))
+                .filter(key -> !rot.mayLack(key))
                 .forEach(key -> checkObject(key, "the manifest " + newest.name()));
     }
 

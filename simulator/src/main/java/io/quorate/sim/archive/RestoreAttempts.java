@@ -26,15 +26,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.LongFunction;
 
 /** Works out restores from the bucket, to the times that are most at risk. Each failure needs a known cause. */
 final class RestoreAttempts {
     private static final int AIMS_PER_LOOK = 4;
-
-    /** The folder of a group in a message. A path drops the last slash. */
-    private static final Pattern GROUP_FOLDER = Pattern.compile("(\\p{XDigit}{16}/\\d+)[/:]");
 
     private final VirtualTime time;
     private final Prng prng;
@@ -42,6 +38,8 @@ final class RestoreAttempts {
     private final BooleanSupplier areClocksRight;
     private final SimulatedBucket bucket;
     private final Gaps gaps;
+    private final RotEffects rot;
+    private final LongFunction<AppliedEntries> groups;
     private final PointChecker points;
     private final ObjectChecker objects;
 
@@ -60,6 +58,8 @@ final class RestoreAttempts {
             BooleanSupplier areClocksRight,
             SimulatedBucket bucket,
             Gaps gaps,
+            RotEffects rot,
+            LongFunction<AppliedEntries> groups,
             PointChecker points,
             ObjectChecker objects) {
         this.time = time;
@@ -68,6 +68,8 @@ final class RestoreAttempts {
         this.areClocksRight = areClocksRight;
         this.bucket = bucket;
         this.gaps = gaps;
+        this.rot = rot;
+        this.groups = groups;
         this.points = points;
         this.objects = objects;
     }
@@ -111,11 +113,9 @@ final class RestoreAttempts {
     private Optional<String> checkUnlessLost(RestorePoint point) {
         for (GroupCut cut : point.cuts()) {
             long groupId = cut.name().groupId();
-            for (Pack pack : bucket.hasRotted(cut.log().shelf().keyOf(""))
-                    ? cut.manifest().base().packs()
-                    : List.<Pack>of()) {
+            for (Pack pack : cut.manifest().base().packs()) {
                 String key = cut.log().shelf().keyOfPack(pack.location().orElseThrow());
-                if (isLost(key)) {
+                if (rot.mayLack(key)) {
                     points.checkRescue(point, groupId, this::isLost);
                     return Optional.of(key);
                 }
@@ -125,20 +125,14 @@ final class RestoreAttempts {
         return Optional.empty();
     }
 
-    /** The refusal of a torn transaction names no folder. Any group may be its cause. */
-    private static boolean mayConcern(RuntimeException failure, String groupFolder) {
-        Matcher named = GROUP_FOLDER.matcher(String.valueOf(failure.getMessage()));
-        return !named.find() || groupFolder.startsWith(named.group(1) + "/");
-    }
-
     private boolean isDueToRot(RuntimeException failure) {
-        return bucket.everSpoilt().stream().anyMatch(key -> mayConcern(failure, key));
+        return rot.explains(FaultMessage.of(failure));
     }
 
     /** With a wrong clock, times do not tell whether the last receipt lies in the gap of a low disk. */
     private boolean isDueToGap(RuntimeException failure, Folder life, OptionalLong atMillis) {
         return gaps.all()
-                .filter(gap -> mayConcern(failure, gap.folder()))
+                .filter(gap -> FaultMessage.of(failure).concerns(gap.folder(), groups))
                 .anyMatch(gap -> atMillis.isPresent()
                         ? gap.has(atMillis.getAsLong())
                         : !gap.isOfLoss() && (gap.has(life.untilMillis()) || !areClocksRight.getAsBoolean()));
@@ -168,7 +162,7 @@ final class RestoreAttempts {
                     public void onGap(long groupId, long untilMillis) {
                         String groupFolder = new BucketShelf(bucket.direct(), life.id(), groupId).keyOf("");
                         require(
-                                bucket.hasRotted(groupFolder)
+                                rot.mayLackEntriesAfter(groupFolder, gaps.indexBefore(groupFolder, untilMillis))
                                         || gaps.all()
                                                 .anyMatch(gap -> gap.folder().equals(groupFolder)
                                                         && gap.untilMillis() == untilMillis),
@@ -234,9 +228,13 @@ final class RestoreAttempts {
         points.check(point, millis -> aimedTimes.putIfAbsent(millis, true));
         for (GroupCut cut : point.cuts()) {
             if (cut.isVouched()
-                    && point.millis() >= Math.min(keptFromMillis, point.folder().untilMillis())
-                    && !bucket.hasRotted(cut.log().shelf().keyOf(""))) {
-                objects.checkPacks(cut.log().shelf(), cut.manifest().base().packs(), "a restore");
+                    && point.millis() >= Math.min(keptFromMillis, point.folder().untilMillis())) {
+                BucketShelf shelf = cut.log().shelf();
+                List<Pack> packs = cut.manifest().base().packs().stream()
+                        .filter(pack ->
+                                !rot.mayLack(shelf.keyOfPack(pack.location().orElseThrow())))
+                        .toList();
+                objects.checkPacks(shelf, packs, "a restore");
             }
         }
     }

@@ -9,7 +9,8 @@
  *   <li>{@code ArchiveChecker} and {@code RestoreAttempts}: when the bucket is checked, and for which times
  *   <li>{@code ManifestChecker} and {@code ObjectChecker}: the rules for writing and deleting
  *   <li>{@code PointChecker}, {@code RestoreChecker} and {@code WholeTransactions}: the rules for a restore
- *   <li>{@code Gaps}: the times that a restore may refuse
+ *   <li>{@code Gaps} and {@code RotEffects}: the causes for which a restore may fail
+ *   <li>{@code DamageChecker}: the damage that a status may name
  *   <li>{@code ArchivedRun}: the faults of the bucket, and the end of a run
  * </ol>
  */

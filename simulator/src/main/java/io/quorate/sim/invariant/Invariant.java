@@ -160,7 +160,7 @@ public enum Invariant {
     BASE_HAS_ITS_OBJECTS,
     /** No node gives up a copy of records for an object that was never intact. */
     LAST_COPY_IS_KEPT,
-    /** The status names a restore that would fail, within one pass of the checks. It names no damage of a group that has none. */
+    /** The status names a restore that would fail, within one pass of the checks. It names only damage that rot explains. */
     DAMAGE_IN_BUCKET_IS_NAMED,
     /** A leader continues the highest manifest, uses its own only while it leads, and deletes only after it has written one. */
     MANIFESTS_FORM_ONE_LINE,

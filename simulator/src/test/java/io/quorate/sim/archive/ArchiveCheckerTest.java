@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.archive;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -19,6 +20,7 @@ import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.PackWriter;
+import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -36,10 +38,13 @@ import io.quorate.sim.time.Timeline;
 import io.quorate.sim.time.TraceHash;
 import io.quorate.sim.time.VirtualTime;
 import io.quorate.sim.workload.Ageing;
+import io.quorate.v1.ArchiveDamage;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -213,6 +218,145 @@ class ArchiveCheckerTest {
         putReceipt(START, 1);
 
         assertLookFinds(Invariant.KEPT_TIME_IS_RESTORABLE);
+    }
+
+    @Test
+    @DisplayName("objects to a failed restore if its folder has rotted only in other entries")
+    void rotOfOtherEntries() {
+        apply(REGISTRY, 1, 1);
+        checker.bucket().spoil(putPack(REGISTRY, apply(REGISTRY, 1, 2)));
+        putReceipt(START, 2);
+
+        assertLookFinds(Invariant.KEPT_TIME_IS_RESTORABLE);
+    }
+
+    @Test
+    @DisplayName("objects to a failed restore if a rotten pack was mended, and then deleted")
+    void mendedRot() {
+        String key = putPack(REGISTRY, apply(REGISTRY, 1, 1));
+        spoilAndMend(key);
+        delete(key);
+        putReceipt(START, 1);
+
+        assertLookFinds(Invariant.KEPT_TIME_IS_RESTORABLE);
+    }
+
+    private void spoilAndMend(String key) {
+        byte[] intact = checker.bucket().objects().get(key);
+        checker.bucket().spoil(key);
+        try (Shelf.Upload upload = checker.bucket().direct().put(key)) {
+            upload.write(ByteBuffer.wrap(intact));
+            upload.commit();
+        }
+    }
+
+    private void delete(String key) {
+        checker.bucket().direct().delete(List.of(key));
+    }
+
+    private boolean isDueToRot(String message) {
+        return checker.rot().explains(new FaultMessage(message));
+    }
+
+    @Test
+    @DisplayName("lets a lost pack explain missing entries only until another pack has them")
+    void replacedPack() {
+        LogEntry entry = apply(OTHER, 1, 1);
+        String key = putPack(OTHER, entry);
+        String hole = shelf(OTHER).keyOf("") + " lacks the entries from 1 to 1";
+        checker.bucket().spoil(key);
+        delete(key);
+        assertTrue(isDueToRot(hole));
+
+        putPack(OTHER, entry);
+
+        assertFalse(isDueToRot(hole));
+    }
+
+    @Test
+    @DisplayName(
+            "lets a rotten manifest explain the absence of the objects and entries that it has replaced, and of no others")
+    void rottenManifest() {
+        apply(OTHER, 1, 9);
+        ArchiveManifest replaced = putManifest(OTHER, 1, START, ArchiveManifest.NONE);
+        ArchiveManifest rotten = putManifest(OTHER, 3, START, replaced);
+        ArchiveManifest later = putManifest(OTHER, 5, START, rotten);
+
+        checker.bucket().spoil(shelf(OTHER).keyOf(rotten.name()));
+
+        assertTrue(isDueToRot(snapshotKeyOf(replaced) + ": is missing"));
+        assertFalse(isDueToRot(snapshotKeyOf(rotten) + ": is missing"));
+        assertFalse(isDueToRot(snapshotKeyOf(later) + ": is missing"));
+        assertTrue(isDueToRot(shelf(OTHER).pathOf("") + ": has no pack with index 3"));
+        assertFalse(isDueToRot(shelf(OTHER).pathOf("") + ": has no pack with index 4"));
+    }
+
+    private String snapshotKeyOf(ArchiveManifest manifest) {
+        return shelf(OTHER).keyOf(manifest.snapshot().orElseThrow().name(Manifest.SNAPSHOT_SUFFIX));
+    }
+
+    @Test
+    @DisplayName(
+            "lets rot explain a refusal that names no folder only if that group takes part in the torn transaction")
+    void refusalWithoutFolder() {
+        String torn = "the archive has only a part of a transaction of \"payments\"";
+        node.onApplied(
+                OTHER,
+                new LogEntry(
+                        new EntryId(1, 1), EntryType.COMMAND, 0, 0, START, Payload.wrap("payments".getBytes(UTF_8))));
+        checker.bucket().spoil(putPack(REGISTRY, apply(REGISTRY, 1, 1)));
+        assertFalse(isDueToRot(torn));
+
+        checker.bucket().spoil(putPack(OTHER, apply(OTHER, 1, 2)));
+
+        assertTrue(isDueToRot(torn));
+        assertFalse(isDueToRot("the plan needs too much memory"));
+    }
+
+    private static List<ArchiveDamage> damage(String cause, long beforeMillis) {
+        return List.of(ArchiveDamage.newBuilder()
+                .setCause(cause)
+                .setBeforeMs(beforeMillis)
+                .build());
+    }
+
+    private static void assertFalseAlarm(Executable check) {
+        assertEquals(
+                Invariant.DAMAGE_IN_BUCKET_IS_NAMED,
+                assertThrows(Violation.class, check).invariant());
+    }
+
+    @Test
+    @DisplayName(
+            "lets the status name a rotten object, but no other one, unless a wrong clock confuses the earlier times")
+    void namedObject() {
+        DamageChecker status = new DamageChecker(checker.rot(), 100);
+        String rotten = putPack(OTHER, apply(OTHER, 1, 1));
+        String intact = putPack(OTHER, apply(OTHER, 1, 2));
+        checker.bucket().spoil(rotten);
+
+        status.check(damage(rotten + " is missing, with 1 more", 0), true, true, 0);
+        status.check(damage(shelf(OTHER).keyOf("") + " lacks entries up to 2", 0), true, true, 0);
+        status.check(damage(intact + " is missing", 7), false, true, 0);
+        assertFalseAlarm(() -> status.check(damage(intact + " is missing", 7), true, true, 0));
+        assertFalseAlarm(() -> status.check(damage(intact + " is missing", 0), false, true, 0));
+        assertFalseAlarm(() -> status.check(damage(shelf(41).keyOf("") + " lacks entries up to 2", 0), true, true, 0));
+        assertFalseAlarm(() -> status.check(damage("its receipts are gone", 0), true, true, 0));
+    }
+
+    @Test
+    @DisplayName("lets the status name a mended object only during the faults, and for a while after them")
+    void outdatedStatus() {
+        DamageChecker status = new DamageChecker(checker.rot(), 100);
+        String key = putPack(OTHER, apply(OTHER, 1, 1));
+        spoilAndMend(key);
+        List<ArchiveDamage> named = damage(key + " is damaged", 0);
+
+        status.check(named, true, false, 0);
+        status.check(named, true, true, 500);
+        status.check(named, true, true, 600);
+
+        assertFalseAlarm(() -> status.check(named, true, true, 601));
     }
 
     @Test
