@@ -30,8 +30,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
@@ -76,8 +78,16 @@ public final class MachineDisk {
 
     private boolean forceFails;
 
-    /** The ids of the groups in whose files something has rotted. */
-    private final Set<Long> rottedGroups = new TreeSet<>();
+    /** By group id: how often something has rotted in its files. */
+    private final Map<Long, Integer> rots = new TreeMap<>();
+
+    /** The ids of the groups whose rot is not repaired. The damage may outlast its file, in memory or in half a repair. */
+    private final Set<Long> rottenLogs = new TreeSet<>();
+
+    private final Set<Long> rottenBases = new TreeSet<>();
+
+    /** The ids of the groups that had such rot at a backup. */
+    private final Set<Long> rottenInBackups = new TreeSet<>();
 
     private boolean isFilled;
     private boolean everFilled;
@@ -110,6 +120,8 @@ public final class MachineDisk {
      * @param copied true to copy file by file, false to copy block by block like a volume snapshot
      */
     public SimulatedDisk backup(boolean copied) {
+        rottenInBackups.addAll(rottenLogs);
+        rottenInBackups.addAll(rottenBases);
         return copied ? current.copy(prng.nextLong()) : current.snapshot(prng.nextLong());
     }
 
@@ -147,7 +159,10 @@ public final class MachineDisk {
         journal.forget();
         underRepair.clear();
         repaired.clear();
-        rottedGroups.clear();
+        rots.clear();
+        rottenLogs.clear();
+        rottenBases.clear();
+        rottenInBackups.clear();
         isFilled = false;
         everFilled = false;
         stale = null;
@@ -287,7 +302,7 @@ public final class MachineDisk {
                 || !current.rot(file, position, bytes, mask)) {
             return Optional.empty();
         }
-        rottedGroups.add(group);
+        noteRot(rottenLogs, group);
         return Optional.of(file + " at " + position + (sector ? ", a sector" : ", a bit"));
     }
 
@@ -296,7 +311,7 @@ public final class MachineDisk {
                 || !current.spoil(file, position)) {
             return Optional.empty();
         }
-        rottedGroups.add(group);
+        noteRot(rottenLogs, group);
         return Optional.of(file + " at " + position + ", a block that cannot be read");
     }
 
@@ -343,7 +358,7 @@ public final class MachineDisk {
         PlaceOnDisk place = whereIs(group, entry).orElseThrow();
         int position = place.position() + where.nextInt(entry.payload().size());
         if (current.rot(place.file(), position, 1, 1 << where.nextInt(8))) {
-            rottedGroups.add(group);
+            noteRot(rottenLogs, group);
         }
     }
 
@@ -364,13 +379,39 @@ public final class MachineDisk {
         }
     }
 
-    public boolean everRotted() {
-        return !rottedGroups.isEmpty();
+    private void noteRot(Set<Long> rotten, long groupId) {
+        rotten.add(groupId);
+        rots.merge(groupId, 1, Integer::sum);
     }
 
-    /** Groups share no file that rots, so only this excuses a damaged replica. */
-    public boolean everRotted(long groupId) {
-        return rottedGroups.contains(groupId);
+    public boolean everRotted() {
+        return !rots.isEmpty();
+    }
+
+    /** Groups share no file that rots, so only this excuses a quarantine. */
+    boolean hasRottenLog(long groupId) {
+        return (isStale() ? rottenInBackups : rottenLogs).contains(groupId);
+    }
+
+    /** The result tells whether the group's log or base has been rotten at any time from now on. */
+    public BooleanSupplier watchForRot(long groupId) {
+        boolean isRotten = hasRottenLog(groupId) || rottenBases.contains(groupId);
+        int before = rots.getOrDefault(groupId, 0);
+        return () -> isRotten || rots.getOrDefault(groupId, 0) != before;
+    }
+
+    /** The replica takes its log for whole, after a start or a repair. Only rot that it has not found yet is left. */
+    void onLogOpened(long groupId) {
+        if (current.rotten(DATA_DIRECTORY.resolve("groups/" + groupId)).isEmpty()) {
+            rottenLogs.remove(groupId);
+        }
+    }
+
+    /** The replica holds a new base. It may share rotten files with the last one. */
+    void onNewBase(long groupId) {
+        if (current.rotten(baseOf(groupId)).isEmpty()) {
+            rottenBases.remove(groupId);
+        }
     }
 
     public boolean hasLostPower() {
@@ -426,7 +467,7 @@ public final class MachineDisk {
             boolean rotted = filesOfBase(groupId).contains(picked.name())
                     && current.rot(file, place.nextInt((int) picked.bytes()), 1, 1 << place.nextInt(8));
             if (rotted) {
-                rottedGroups.add(groupId);
+                noteRot(rottenBases, groupId);
             }
             return rotted ? Optional.of(file) : Optional.empty();
         });

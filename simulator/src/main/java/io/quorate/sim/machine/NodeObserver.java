@@ -75,6 +75,7 @@ final class NodeObserver implements ReplicaObserver {
     @Override
     public void onOpened(long groupId, NodeId member, Membership membership) {
         members.put(groupId, member);
+        disk.onLogOpened(groupId);
         onOpened.run();
         if (MemberId.tenure(member) > 0) {
             world.sightings().met(RareState.MEMBER_OF_LATER_TENURE);
@@ -102,9 +103,9 @@ final class NodeObserver implements ReplicaObserver {
         }
         world.verdict().judge(() -> world.checker().onQuarantined(member, groupId));
         world.verdict().judge(() -> {
-            if (!disk.everRotted(groupId)) {
+            if (!disk.hasRottenLog(groupId)) {
                 throw new Violation(
-                        Invariant.FORCED_IS_RECOVERABLE, id + " found damage where nothing has rotted: " + damage);
+                        Invariant.FORCED_IS_RECOVERABLE, id + " found damage in a log without rot: " + damage);
             }
             disk.onRepairStarted(groupId);
         });
@@ -273,6 +274,7 @@ final class NodeObserver implements ReplicaObserver {
 
     @Override
     public void onBase(long groupId, Manifest manifest) {
+        disk.onNewBase(groupId);
         onBase(groupId, manifest, true);
     }
 

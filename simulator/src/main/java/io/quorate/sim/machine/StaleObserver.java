@@ -73,7 +73,7 @@ final class StaleObserver implements ReplicaObserver {
 
     @Override
     public void onQuarantined(long groupId, NodeId member, Damage damage) {
-        if (!disk.everRotted(groupId)) {
+        if (!disk.hasRottenLog(groupId)) {
             world.verdict()
                     .found(new Violation(
                             Invariant.FORCED_IS_RECOVERABLE, id + " found damage in its backup: " + damage));

@@ -18,6 +18,7 @@ import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,6 +102,9 @@ public final class SimulatedReader {
 
         private final long trimmedBefore;
 
+        /** A refusal may come after the repair of the damage that has caused it. */
+        private BooleanSupplier hasMetRot = () -> false;
+
         private @Nullable ReadSession session;
         private int credit = 1 + prng.nextInt(4);
         private boolean ended;
@@ -128,6 +132,7 @@ public final class SimulatedReader {
             if (this != current) {
                 return;
             }
+            hasMetRot = port.node().disk().watchForRot(partition.groupId());
             ReadSpec spec = new ReadSpec(
                     new ReadSpec.From.Offset(checker.position()),
                     OptionalLong.empty(),
@@ -210,8 +215,7 @@ public final class SimulatedReader {
             clients.verdict()
                     .require(
                             (!consistency.isLinearizable() || refusal.reason() != Reason.BEYOND_TAIL)
-                                    && (refusal.reason() != Reason.CORRUPT_REPLICA
-                                            || port.node().disk().everRotted(partition.groupId()))
+                                    && (refusal.reason() != Reason.CORRUPT_REPLICA || hasMetRot.getAsBoolean())
                                     && (refusal.reason() != Reason.ARCHIVE_UNAVAILABLE
                                             || port.node()
                                                     .bucket()
