@@ -131,8 +131,7 @@ final class PointChecker {
             return true;
         }
         LogEntry entry = present.at(id.index());
-        return givenUp.has(groupId, entry.baseOffset(), entry.nextOffset())
-                || givenUp.mayHaveLostAt(groupId, entry.baseOffset(), 0);
+        return givenUp.has(groupId, entry.baseOffset(), entry.nextOffset());
     }
 
     /** The substitute of a lost entry has no stamp if it begins a segment, so a cut may end before it. */

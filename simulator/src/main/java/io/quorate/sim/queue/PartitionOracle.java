@@ -164,7 +164,7 @@ final class PartitionOracle {
         log.moment = moments.getOrDefault(entry.id(), 0L);
         log.replay.apply(entry).ifPresent(marker -> log.records.add(marker, log.moment));
         if (entry.type() == EntryType.RECORDS) {
-            log.records.add(entry, log.moment);
+            log.records.add(entry);
         }
         if (log.replay.lowWatermark() > lowWatermark) {
             lowWatermark = log.replay.lowWatermark();
@@ -303,8 +303,7 @@ final class PartitionOracle {
 
     /** Whether a replica may have an empty record in its place, without key, schedule and transaction. */
     boolean mayLackRecord(long offset) {
-        long written = offset < records().nextOffset() ? records().at(offset).writtenMoment() : 0;
-        return world.givenUp().mayHaveLostAt(name().groupId(), offset, written);
+        return world.givenUp().mayHaveLostAt(name().groupId(), offset);
     }
 
     /** Whether a replica may lack the entry that begins or ends the record's transaction. */

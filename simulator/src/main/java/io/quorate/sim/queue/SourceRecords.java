@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.queue;
 
-import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.transaction.Marker;
 import io.quorate.raft.log.LogEntry;
@@ -20,10 +19,8 @@ final class SourceRecords {
     /**
      * @param notBeforeMillis since the start of the run; 0 without a schedule
      * @param beganMoment that of the entry which began its transaction; the highest value without a transaction
-     * @param writtenMoment that of its entry; 0 if it stands for a lost record
      */
-    record Source(
-            @Nullable String key, @Nullable String value, long notBeforeMillis, long beganMoment, long writtenMoment) {}
+    record Source(@Nullable String key, @Nullable String value, long notBeforeMillis, long beganMoment) {}
 
     private record Open(long number, long moment, BitSet offsets) {}
 
@@ -45,8 +42,7 @@ final class SourceRecords {
         }
     }
 
-    void add(LogEntry entry, long moment) {
-        long writtenMoment = LossMarker.isOne(entry) ? 0 : moment;
+    void add(LogEntry entry) {
         Open open = openByProducer.get(
                 BatchHeader.read(entry.payload().array(), entry.payload().arrayOffset())
                         .producerId());
@@ -55,12 +51,8 @@ final class SourceRecords {
             long notBefore = record.headers().startsWith(schedule)
                     ? Long.parseLong(record.headers().substring(schedule.length())) - NodeClock.START_MILLIS
                     : 0;
-            byOffset.add(new Source(
-                    record.key(),
-                    record.value(),
-                    notBefore,
-                    open == null ? Long.MAX_VALUE : open.moment(),
-                    writtenMoment));
+            byOffset.add(
+                    new Source(record.key(), record.value(), notBefore, open == null ? Long.MAX_VALUE : open.moment()));
             if (record.key() != null) {
                 lastByKey.put(record.key(), record.offset());
             }

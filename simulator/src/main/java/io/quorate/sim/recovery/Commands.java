@@ -16,10 +16,10 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.feature.Feature;
 import io.quorate.raft.log.NodeId;
-import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.machine.LossRequest;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.machine.UncheckedNode;
 import java.util.EnumSet;
@@ -204,28 +204,17 @@ final class Commands {
                 .map(UncheckedNode::id)
                 .collect(Collectors.toCollection(TreeSet::new));
         this.<LostRecords>send("accept the loss of " + partition, RareState.OPERATOR_ACCEPTED_LOSS, (node, answer) -> {
-            GivenUp.Request request = cluster.givenUp.onAsked(partition.groupId());
-            cluster.up().stream()
-                    .filter(machine -> machine.api().equals(node))
+            UncheckedNode machine = cluster.up().stream()
+                    .filter(up -> up.api().equals(node))
                     .findFirst()
-                    .orElseThrow()
-                    .whenDown(request.onEnd());
+                    .orElseThrow();
+            LossRequest request = new LossRequest(machine.disk(), machine.id(), partition.groupId(), cluster.givenUp);
+            machine.whenDown(request::onInterrupted);
             node.acceptLoss(partition, gone, result -> {
-                noteAnswer(request, result);
+                request.onAnswer(result);
                 result.ifOkOrElse(lost -> {}, refusal -> noteAdvice(partition, refusal.message()));
                 answer.accept(result);
             });
-        });
-    }
-
-    /** An observer hears of an accepted loss, and a refusal says if it leaves a doubt. */
-    static void noteAnswer(GivenUp.Request request, Result<LostRecords> result) {
-        result.ifOkOrElse(lost -> request.onOutcome().run(), refusal -> {
-            if (refusal.message().contains("may have been given up already")) {
-                request.onEnd().run();
-            } else {
-                request.onOutcome().run();
-            }
         });
     }
 

@@ -242,8 +242,7 @@ final class PartitionClients {
                 .filter(KeyedRecords::isLoss)
                 .forEach(marker -> Violation.require(
                         LongStream.range(marker.baseOffset(), marker.nextOffset())
-                                .allMatch(offset ->
-                                        givenUp.mayHaveLostAt(partition.groupId(), offset, history.sentMoment(offset))),
+                                .allMatch(offset -> givenUp.mayHaveLostAt(partition.groupId(), offset)),
                         Invariant.GIVEN_UP_ONLY_WHEN_LOST,
                         "%s has empty records from offset %d to %d, and nobody has accepted the loss of all of them",
                         partition,
@@ -358,7 +357,7 @@ final class PartitionClients {
         long sentMoment = history.sentMoment(last.baseOffset());
         return (lifeOfLastSeen != history.life() && !history.hasInSameGeneration(last))
                 || (givenUp.mayHaveLostSince(partition.groupId(), sentMoment)
-                        && givenUp.mayHaveLostAt(partition.groupId(), last.nextOffset() - 1, sentMoment));
+                        && givenUp.mayHaveLostAt(partition.groupId(), last.nextOffset() - 1));
     }
 
     /** The record is gone, and the one before its place does not show that another history has given its offset again. */

@@ -302,24 +302,9 @@ class QueueCheckerTest {
     }
 
     @Test
-    @DisplayName("lets a request in doubt empty only the records that were written before its end")
-    void emptyAfterRequest() {
-        append();
-        givenUp.onDamaged(JOBS.groupId());
-        givenUp.onAsked(JOBS.groupId()).onEnd().run();
-        partition.elect(1);
-        append();
-        commit(sync(EPOCH, ROOM, 1), take(0, 2, locked(0, partition.term), locked(1, partition.term)));
-
-        deliver(locked(0, partition.term), "");
-        assertBreaks(Invariant.READS_ARE_COMMITTED_PREFIX, () -> deliver(locked(1, partition.term), ""));
-    }
-
-    @Test
     @DisplayName("finds a lock from after a loss that ends early, even if the lost offsets are unknown")
     void lockAfterLoss() {
-        givenUp.onDamaged(JOBS.groupId());
-        givenUp.onAsked(JOBS.groupId());
+        givenUp.onOnlyJournalLost(JOBS.groupId());
         partition.elect(1);
         commit(sync(EPOCH, ROOM, 1));
         lockNext();

@@ -13,8 +13,6 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.ReadSpec;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.recovery.Plan;
@@ -25,7 +23,6 @@ import io.quorate.raft.Prng;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.Payload;
-import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.scenario.SimulationOptions;
@@ -109,12 +106,11 @@ class OperatorCheckersTest {
     @Test
     @DisplayName("excuse only the records that an accepted loss has replaced")
     void damageAlone() {
-        cluster.givenUp.onAsked(GROUP);
         clients.history().onDamage();
         cluster.givenUp.onDamaged(GROUP);
         assertBreaks(Invariant.ALL_OR_NONE, () -> compare("ab a* ab"));
 
-        cluster.givenUp.onAsked(GROUP);
+        cluster.givenUp.onAccepted(GROUP, new LostRecords(1, 2));
 
         assertEquals(2, compare("ab a* ab"));
         assertBreaks(Invariant.ALL_OR_NONE, () -> compare("abc a*- abc"));
@@ -124,14 +120,14 @@ class OperatorCheckersTest {
     @DisplayName("excuse a transaction only if a loss has come since it began")
     void lostMarker() {
         cluster.givenUp.onDamaged(GROUP);
-        cluster.givenUp.onAsked(GROUP);
+        cluster.givenUp.onAccepted(GROUP, new LostRecords(0, 0));
         Payload record = batch(1, "b").payload();
         WrittenTransaction transaction = new WrittenTransaction("late", new ProducerEpoch(1, 0));
         transaction.parts.add(new WrittenTransaction.Part(clients, record, cluster.givenUp));
         transactions.put(record, transaction);
         assertBreaks(Invariant.ALL_OR_NONE, () -> compare("ab a- ab"));
 
-        cluster.givenUp.onAsked(GROUP);
+        cluster.givenUp.onAccepted(GROUP, new LostRecords(0, 0));
 
         assertEquals(2, compare("ab a- ab"));
     }
@@ -143,38 +139,6 @@ class OperatorCheckersTest {
         WrittenTransaction transaction = new WrittenTransaction("early", new ProducerEpoch(1, 0));
         transaction.parts.add(new WrittenTransaction.Part(clients, record, cluster.givenUp));
         transactions.put(record, transaction);
-    }
-
-    private static Result<LostRecords> refusal(String message) {
-        return new Result.Refused<>(Refusal.of(Refusal.Reason.CHANGE_REFUSED, message));
-    }
-
-    @Test
-    @DisplayName("excuse nothing for a request to accept a loss that was refused, unless the refusal leaves a doubt")
-    void refusedRequest() {
-        beginBesideDamage();
-        Commands.noteAnswer(cluster.givenUp.onAsked(GROUP), refusal("the replica is not damaged"));
-        assertBreaks(Invariant.ALL_OR_NONE, () -> compare("ab a- ab"));
-        assertFalse(cluster.givenUp.mayHaveLost(GROUP));
-
-        Commands.noteAnswer(
-                cluster.givenUp.onAsked(GROUP),
-                refusal("the replica has stopped; the damaged records may have been given up already"));
-
-        assertEquals(2, compare("ab a- ab"));
-    }
-
-    @Test
-    @DisplayName("excuse a transaction that began while a request to accept a loss was under way, once that succeeds")
-    void overtakenRequest() {
-        cluster.givenUp.onDamaged(GROUP);
-        GivenUp.Request request = cluster.givenUp.onAsked(GROUP);
-        beginBesideDamage();
-
-        cluster.givenUp.onAccepted(GROUP, new LostRecords(0, 0));
-        Commands.noteAnswer(request, new Result.Ok<>(new LostRecords(0, 0)));
-
-        assertEquals(2, compare("ab a- ab"));
     }
 
     @Test
@@ -191,7 +155,7 @@ class OperatorCheckersTest {
     }
 
     @Test
-    @DisplayName("let a damaged partition serve empty records only at offsets whose loss was accepted, or is in doubt")
+    @DisplayName("let a damaged partition serve empty records only at offsets whose loss was accepted")
     void markerWithoutAcceptance() {
         cluster.givenUp.onDamaged(GROUP);
         assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> clients.checkMarkers(List.of(loss(1))));
@@ -200,28 +164,6 @@ class OperatorCheckersTest {
 
         clients.checkMarkers(List.of(batch(0, "a"), loss(1)));
         assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> clients.checkMarkers(List.of(loss(2))));
-
-        cluster.givenUp.onAsked(GROUP);
-
-        clients.checkMarkers(List.of(loss(2)));
-    }
-
-    @Test
-    @DisplayName("let a request in doubt excuse no empty record in the place of one that was sent after its end")
-    void markerAfterRequest() {
-        cluster.givenUp.onDamaged(GROUP);
-        GivenUp.Request request = cluster.givenUp.onAsked(GROUP);
-        clients.history().onAppended(0, cluster.givenUp.moment());
-        Commands.noteAnswer(request, refusal("the damaged records may have been given up already"));
-        clients.history().onAppended(2, cluster.givenUp.moment());
-
-        clients.checkMarkers(List.of(loss(0), loss(1)));
-        assertBreaks(Invariant.GIVEN_UP_ONLY_WHEN_LOST, () -> clients.checkMarkers(List.of(loss(2))));
-
-        // The next life may go on from the copy that got the request.
-        clients.history().goBackTo(clients.history().promised());
-
-        clients.checkMarkers(List.of(loss(2)));
     }
 
     private static StoredBatch record(long offset, long generation, String key) {
