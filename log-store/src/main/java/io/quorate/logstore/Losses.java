@@ -130,6 +130,11 @@ public final class Losses {
                 .max(Comparator.comparingLong(LogEntry::index));
     }
 
+    /** The term of the last entry that is known, also behind the damage. It does not block. */
+    public long lastKnownTerm() {
+        return repairs.lastKnownTerm();
+    }
+
     /** The index after the last young entry; 0 if there is none. These entries outlive any damage. */
     public long youngEnd() {
         YoungEntries young = repairs.young();

@@ -126,6 +126,12 @@ final class StoreRepairs {
         return files.journaled().young();
     }
 
+    long lastKnownTerm() {
+        YoungEntries young = young();
+        long settled = files.ifMade().map(now -> now.end().last().term()).orElse(0L);
+        return young.isEmpty() ? settled : Math.max(settled, young.last().term());
+    }
+
     /** See {@link Losses#giveUpEnd}. */
     void giveUpEnd() {
         files.write("give up the end of the log", now -> {

@@ -150,6 +150,14 @@ public final class DirectoryAdvice {
                 + " that; this warning ends with a restart";
     }
 
+    /** For a node that could not compare the logs of these partitions with those that took their place. */
+    public static String copiesReplaced(List<String> partitions) {
+        return "has replaced its copy of " + names(partitions)
+                + " from before a restore or a recovery, and could not compare it: if it was newer than the other"
+                + " copies, acknowledged records are lost and only a backup has them, so keep that; this warning ends"
+                + " with a restart";
+    }
+
     /** For logs that came to a node in a move that a restore has undone. */
     public static String newerCopiesUnused(List<String> partitions) {
         return "has an unused copy of " + names(partitions) + " from a move that a restore has undone, which may have"

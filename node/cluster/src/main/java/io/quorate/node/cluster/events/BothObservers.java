@@ -124,6 +124,12 @@ public record BothObservers(ReplicaObserver first, ReplicaObserver second) imple
     }
 
     @Override
+    public void onReplacedAtBreak(long groupId) {
+        first.onReplacedAtBreak(groupId);
+        second.onReplacedAtBreak(groupId);
+    }
+
+    @Override
     public void onLossAccepted(long groupId, LostRecords lost) {
         first.onLossAccepted(groupId, lost);
         second.onLossAccepted(groupId, lost);

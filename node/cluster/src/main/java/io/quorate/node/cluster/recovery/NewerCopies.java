@@ -16,6 +16,7 @@ import java.util.function.LongFunction;
 /** Warns if a restore or a recovery has gone on from older copies of a partition than the one on this node. Event loop only. */
 public final class NewerCopies implements ReplicaObserver {
     private static final String GIVEN_UP_WARNING = "newer copies, given up";
+    private static final String REPLACED_WARNING = "newer copies, perhaps replaced";
     private static final String UNUSED_WARNING = "newer copies, unused";
 
     private final NodeWarnings warnings;
@@ -23,6 +24,9 @@ public final class NewerCopies implements ReplicaObserver {
 
     /** The partitions whose logs were cut or set aside since the start. */
     private final Set<String> givenUp = new TreeSet<>();
+
+    /** The partitions whose logs were replaced since the start. Nothing tells whether those were newer. */
+    private final Set<String> replaced = new TreeSet<>();
 
     /** @param names returns the readable name for a group id */
     public NewerCopies(NodeWarnings warnings, LongFunction<String> names) {
@@ -32,19 +36,24 @@ public final class NewerCopies implements ReplicaObserver {
 
     @Override
     public void onCutAtBreak(long groupId, BreakCut cut) {
-        note(groupId);
+        note(groupId, givenUp);
     }
 
     @Override
     public void onRaftEvent(long groupId, RaftEvent event) {
         if (event instanceof RaftEvent.HistoryContradicted found && new Contradiction(found).isAcrossBreak()) {
-            note(groupId);
+            note(groupId, givenUp);
         }
     }
 
-    private void note(long groupId) {
+    @Override
+    public void onReplacedAtBreak(long groupId) {
+        note(groupId, replaced);
+    }
+
+    private void note(long groupId, Set<String> partitions) {
         if (groupId != GroupName.METADATA.groupId()) {
-            givenUp.add(names.apply(groupId));
+            partitions.add(names.apply(groupId));
         }
     }
 
@@ -56,6 +65,9 @@ public final class NewerCopies implements ReplicaObserver {
     public void warn(List<Long> unused) {
         if (!givenUp.isEmpty()) {
             warnings.raise(GIVEN_UP_WARNING, DirectoryAdvice.newerCopiesGivenUp(List.copyOf(givenUp)));
+        }
+        if (!replaced.isEmpty()) {
+            warnings.raise(REPLACED_WARNING, DirectoryAdvice.copiesReplaced(List.copyOf(replaced)));
         }
         if (unused.isEmpty()) {
             warnings.clear(UNUSED_WARNING);

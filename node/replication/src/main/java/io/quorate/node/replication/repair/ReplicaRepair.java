@@ -5,6 +5,7 @@ import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
@@ -90,6 +91,7 @@ final class ReplicaRepair {
     private final NodeId self;
     private final GuardedLoop loop;
     private final Transport transport;
+    private final ReplicaObserver observer;
     private final RepairQueue queue;
     private final GroupName name;
     private final DamagedLog log;
@@ -154,6 +156,7 @@ final class ReplicaRepair {
         this.self = self;
         this.loop = loop;
         this.transport = transport;
+        this.observer = observer;
         this.queue = queue;
         this.name = log.name();
         this.log = log;
@@ -400,6 +403,7 @@ final class ReplicaRepair {
         } else if (step instanceof RepairPlan.Fill fill) {
             mend("puts back entries " + describe(fill.entries()), () -> log.putBack(fill.entries()));
         } else if (step instanceof RepairPlan.Replace replace) {
+            noteReplacement(reply.committed());
             mend(
                     "puts back entries " + describe(replace.entries()) + " as the end of the log",
                     () -> log.replaceEnd(replace.entries()));
@@ -407,7 +411,7 @@ final class ReplicaRepair {
             askForSnapshot(
                     from, "node " + from.value() + " has trimmed the entries that are needed to compare the logs");
         } else if (step instanceof RepairPlan.Cut cut) {
-            cut(cut.fromIndex());
+            cut(cut.fromIndex(), reply.committed());
         } else {
             askNext("node " + from.value() + " knows " + reply.committed()
                     + " to be committed; the repair needs a later committed entry");
@@ -525,6 +529,7 @@ final class ReplicaRepair {
         Snapshot snapshot = whole.get();
         EntryId last = snapshot.last();
         if (plan().isMendedBy(last)) {
+            noteReplacement(last);
             mend("goes on from the snapshot of " + last + " of node " + from.value(), () -> log.continueFrom(snapshot));
         } else if (!plan().isRootedBy(last)) {
             askNext("node " + from.value() + " has a snapshot of " + last
@@ -534,7 +539,7 @@ final class ReplicaRepair {
             forgetFetched();
             ask(plan().start());
         } else {
-            cut(plan().firstIndex());
+            cut(plan().firstIndex(), last);
         }
     }
 
@@ -544,7 +549,15 @@ final class ReplicaRepair {
 
     // ---- mending
 
-    private void cut(long fromIndex) {
+    /** Raft takes the end of this log for uncommitted, but it may have been acknowledged before a restore or a recovery. */
+    private void noteReplacement(EntryId committed) {
+        if (Breaks.lieBetween(log.store().losses().lastKnownTerm(), committed.term())) {
+            observer.onReplacedAtBreak(name.groupId());
+        }
+    }
+
+    private void cut(long fromIndex, EntryId committed) {
+        noteReplacement(committed);
         mend("drops the uncommitted entries from index " + fromIndex + " on", () -> log.cut(fromIndex));
     }
 

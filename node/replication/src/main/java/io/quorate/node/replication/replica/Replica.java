@@ -4,6 +4,7 @@ package io.quorate.node.replication.replica;
 import io.quorate.logstore.DiskFullException;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.disk.GroupCommit;
@@ -29,6 +30,7 @@ import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Heartbeat;
+import io.quorate.raft.message.InstallSnapshot;
 import io.quorate.raft.message.Message;
 import java.util.Optional;
 import java.util.function.Function;
@@ -352,7 +354,14 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 } else {
                     ticks.catchUp();
                 }
+                EntryId mayBeReplaced =
+                        message instanceof InstallSnapshot && core.nextOffset() > 0 ? core.lastEntry() : null;
                 BreakCut cut = BreakCut.step(core, from, message);
+                if (mayBeReplaced != null
+                        && Breaks.lieBetween(
+                                mayBeReplaced.term(), core.lastEntry().term())) {
+                    context.observer().onReplacedAtBreak(name.groupId());
+                }
                 if (cut != null) {
                     untoldCut = cut;
                 }

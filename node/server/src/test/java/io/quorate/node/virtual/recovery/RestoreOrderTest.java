@@ -22,10 +22,12 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.diagnosis.EventText;
 import io.quorate.node.cluster.report.EventCodec;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.virtual.StoredFrame;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.VirtualRecovery;
 import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Message;
@@ -50,6 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("The newest copy of a rolling backup, if the two older ones have gone on without it")
 class RestoreOrderTest {
     private static final TopicPartition T0 = new TopicPartition("t", 0);
+    private static final String REPLACED = "has replaced its copy of t/0";
     private static final Path SET_ASIDE = Path.of("/data/set-aside");
 
     private final VirtualCluster cluster = VirtualCluster.started(3);
@@ -151,6 +154,85 @@ class RestoreOrderTest {
         String sentence = EventText.sentence(EventCodec.toProto(cuts.get(0), Optional.of(T0)));
         assertTrue(sentence.contains("has gone on without: this copy had 4 records from offset 3 on"), sentence);
         assertWarnsOf("has given up the end of its copy of t/0");
+    }
+
+    @Test
+    @DisplayName("warns if the leader's snapshot replaces it")
+    void replacedBySnapshot() {
+        cluster.topic("t");
+        restoreOlderFirst(() -> append("newer", 4));
+        trimBehindNewest();
+
+        newest.start();
+
+        cluster.await("node 3 to have the new history", () -> hasApplied(newest, 27));
+        assertWarnsOf(REPLACED);
+    }
+
+    @ParameterizedTest(name = "the others have trimmed their logs: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("warns if the repair of its damaged log gives up its end:")
+    void replacedByRepair(boolean isTrimmed) {
+        cluster.topic("t");
+        restoreOlderFirst(() -> {
+            append("newer", 4);
+            rotRecord(3);
+            backups.add(newest.backup()); // the copy that is restored
+            newest.start();
+        });
+        if (isTrimmed) {
+            trimBehindNewest();
+        } else {
+            append("after", 24);
+        }
+
+        newest.start();
+
+        cluster.await("node 3 to have the new history", () -> hasApplied(newest, 27));
+        assertEquals(1, cluster.events(3, EventKind.REPLICA_QUARANTINED).size());
+        assertWarnsOf(REPLACED);
+    }
+
+    @ParameterizedTest(name = "its log is damaged: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("does not warn of a snapshot once it has followed the others:")
+    void replacedLater(boolean isDamaged) {
+        cluster.topic("t");
+        restoreOlderFirst(() -> {});
+        newest.start();
+        append("after", 1);
+        cluster.await("node 3 to follow", () -> hasApplied(newest, 4));
+        if (isDamaged) {
+            rotRecord(1);
+        } else {
+            newest.kill();
+        }
+        trimBehindNewest();
+
+        newest.start();
+
+        cluster.await("node 3 to catch up", () -> hasApplied(newest, 28));
+        cluster.run(VirtualCluster.HOUSEKEEPING_MILLIS);
+        assertFalse(newest.api().view().warnings().toString().contains("t/0"));
+    }
+
+    private void rotRecord(long offset) {
+        cluster.run(1_000);
+        StoredFrame.killAndList(newest, EntryType.RECORDS).stream()
+                .filter(frame -> frame.baseOffset() == offset)
+                .findFirst()
+                .orElseThrow()
+                .rot(false);
+    }
+
+    /** Appends 24 records, and lets the two other nodes delete their first segment. */
+    private void trimBehindNewest() {
+        append("x".repeat(50_000), 24);
+        cluster.alter("t", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_BYTES, 1L), 0)
+                .value();
+        Path first = Path.of("/data/groups/1/00000000000000000001.log");
+        cluster.poll("the trim", () -> cluster.running().stream()
+                .noneMatch(node -> node.disk().exists(first)));
     }
 
     private void assertWarnsOf(String words) {
