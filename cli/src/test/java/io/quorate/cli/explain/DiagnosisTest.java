@@ -302,7 +302,7 @@ class DiagnosisTest {
                         List.of(
                                 "node 3 is 10 entries (about 10 MiB) behind the leader, and has been behind for 12 s: node 3 is"
                                         + " down, last heard of 12 s ago",
-                                "start node 3; it catches up by itself")),
+                                "start node 3; it catches up, or the status then says why not")),
                 new Case(
                         "a follower that has been down since before the leader was elected",
                         new World().down(3).follower(3, 0, 12_000, 12_000, false),

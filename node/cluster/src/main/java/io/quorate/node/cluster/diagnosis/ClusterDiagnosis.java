@@ -186,7 +186,7 @@ public final class ClusterDiagnosis {
                     id,
                     Cause.NODE_DOWN,
                     name + " is down",
-                    isShutOut ? "" : "start " + name + ", or check its network; it catches up by itself");
+                    isShutOut ? "" : "start " + name + ", or check its network" + ReplicaDiagnosis.MAY_CATCH_UP);
         } else if (node.state() == State.CUT_OFF) {
             warn(
                     id,

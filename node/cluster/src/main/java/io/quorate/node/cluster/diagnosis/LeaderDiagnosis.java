@@ -217,8 +217,8 @@ final class LeaderDiagnosis {
         }
         State state = evidence.cluster().node(node).map(NodeView::state).orElse(State.DOWN);
         return switch (state) {
-            case DOWN -> "start node " + node + "; it catches up by itself";
-            case CUT_OFF -> "check the network of node " + node + "; it catches up by itself";
+            case DOWN -> "start node " + node + ReplicaDiagnosis.MAY_CATCH_UP;
+            case CUT_OFF -> "check the network of node " + node + ReplicaDiagnosis.MAY_CATCH_UP;
             case UP, SILENT ->
                 "look at disk, processor and network of node " + node
                         + (group.commitsNothing() ? "" : "; appends need it only if another replica is lost");

@@ -23,6 +23,9 @@ import java.util.Optional;
 final class ReplicaDiagnosis {
     static final String HAS_DAMAGED_BASE = " has a damaged or missing pack or manifest";
 
+    /** No promise: whether a restore has left a node out shows only when that node runs. */
+    static final String MAY_CATCH_UP = "; it catches up, or the status then says why not";
+
     /** With larger operations, the usual volumes of clouds run out of bytes first: gp3 has 125 MiB/s for 3,000 of them. */
     private static final long LARGE_OPERATION_BYTES = 40 << 10;
 

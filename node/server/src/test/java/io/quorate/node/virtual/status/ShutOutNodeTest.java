@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ShutOutNodeTest {
     enum Reason {
         DECLARED_GONE,
+        DECLARED_GONE_BEFORE_RESTORE,
         LEFT_OUT_OF_RESTORE,
         LOST_ITS_DISK
     }
@@ -32,6 +33,9 @@ class ShutOutNodeTest {
         RUNS,
         STOPPED_AGAIN
     }
+
+    private static final String START =
+            "start node 3, or check its network; it catches up, or the status then says why not";
 
     private final VirtualCluster cluster = VirtualCluster.started(3);
     private final VirtualRecovery operator = new VirtualRecovery(cluster);
@@ -74,9 +78,7 @@ class ShutOutNodeTest {
 
         third.kill();
         cluster.run(5_000);
-        assertEquals(
-                "start node 3, or check its network; it catches up by itself",
-                seen.problems().get(0).next());
+        assertEquals(START, seen.problems().get(0).next());
     }
 
     @Test
@@ -91,12 +93,27 @@ class ShutOutNodeTest {
         cluster.poll("a healthy cluster", () -> seen.problems().isEmpty());
     }
 
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"LEFT_OUT_OF_RESTORE", "DECLARED_GONE_BEFORE_RESTORE"})
+    @DisplayName("gets no promise while the others cannot know that, and the cure once it runs:")
+    void unknown(Reason reason) {
+        shutOut(reason);
+        cluster.run(5_000);
+
+        assertEquals(START, seen.problems().get(0).next());
+        assertFalse(seen.explain(orders).toString().contains("by itself"));
+
+        third.start();
+        cluster.run(10_000);
+        assertAdvises("`quorate node readmit 3`");
+    }
+
     private void shutOut(Reason reason) {
         cluster.append(orders, VirtualCluster.plain("a"));
         operator.stopAll();
         List<VirtualNode> others = cluster.all().subList(0, 2);
         switch (reason) {
-            case DECLARED_GONE -> {
+            case DECLARED_GONE, DECLARED_GONE_BEFORE_RESTORE -> {
                 Plan plan = operator.planFrom(1, 2);
                 others.forEach(node -> operator.apply(plan, node.id().value()));
             }
@@ -104,6 +121,12 @@ class ShutOutNodeTest {
             case LOST_ITS_DISK -> third.loseDisk();
         }
         others.forEach(VirtualNode::start);
+        if (reason == Reason.DECLARED_GONE_BEFORE_RESTORE) {
+            cluster.run(10_000);
+            operator.stopAll();
+            others.forEach(VirtualNode::adopt);
+            others.forEach(VirtualNode::start);
+        }
         cluster.run(5_000);
         cluster.append(orders, VirtualCluster.plain("b"));
     }
