@@ -9,7 +9,7 @@ import io.quorate.cli.base.ClientVerb;
 /** A verb that works with the cluster while its nodes come and go. */
 abstract class MaintenanceVerb extends ClientVerb {
     static final String ACCEPT_DOWNTIME =
-            "Accept that partitions with a single replica, or a cluster of fewer than three nodes, are down while a node is.";
+            "Accept that partitions with a single intact replica, or a cluster of fewer than three nodes, are down while a node is.";
 
     MaintenanceVerb(CliContext context) {
         super(context);

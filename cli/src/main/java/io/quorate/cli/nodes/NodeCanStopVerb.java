@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
         name = "can-stop",
         header = "Ask whether everything is still served if a node stops.",
         description = {
-            "Each partition, and the metadata, must keep a caught-up majority. Other nodes that are drained do not count.",
+            "Each partition, and the metadata, must keep a caught-up majority and an intact replica. Other nodes that are drained do not count.",
             "Exit code 0 if the node can stop, 3 if not."
         })
 final class NodeCanStopVerb extends MaintenanceVerb {

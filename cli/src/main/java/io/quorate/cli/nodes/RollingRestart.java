@@ -119,7 +119,7 @@ final class RollingRestart {
                 + obstacles.stream().map(Finding::getSentence).collect(Collectors.joining("; "));
         for (Finding finding : obstacles) {
             if (finding.getCause().equals("no-spare-replica")) {
-                // Waiting would not help.
+                // Waiting would not help, or might take as long as a compaction.
                 throw CliException.precondition("CHANGE_REFUSED", why, finding.getRemedy());
             }
         }

@@ -13,6 +13,7 @@ import io.quorate.node.replication.group.MemberId;
 import io.quorate.raft.log.NodeId;
 import io.quorate.v1.CheckStopRequest;
 import io.quorate.v1.CheckStopResponse;
+import io.quorate.v1.CompactionObstacle;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Finding;
 import io.quorate.v1.NodeStanding;
@@ -30,10 +31,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Decides whether every group keeps a caught-up majority without one node. A voter counts only if its leader and its
- * own node both vouch for it: an idle leader does not notice that a follower's replica has failed.
+ * Decides whether every group keeps a caught-up majority and an intact replica without one node. A voter counts only if
+ * its leader and its own node both vouch for it: an idle leader does not notice that a follower's replica has failed.
  */
 final class StopCheck {
     private static final int NAMES = 5;
@@ -52,6 +54,8 @@ final class StopCheck {
     private final Map<Long, Led> led = new TreeMap<>();
     /** By node id: the groups whose replicas run there. */
     private final Map<Integer, Set<Long>> running = new TreeMap<>();
+    /** By group id: the nodes whose replicas have a base that is not whole. */
+    private final Map<Long, Set<Integer>> damaged = new TreeMap<>();
     /** The names of the groups with each obstacle. */
     private final Map<Obstacle, List<String>> obstacles = new LinkedHashMap<>();
 
@@ -67,9 +71,18 @@ final class StopCheck {
         // An old copy of the registry might lack the drain of another node.
         rounds.currentRegistry(current -> current.orRefuse(
                 answer,
-                registry -> rounds.askAllWithTopics(
-                        ReportRequest.newBuilder().setMajorities(true),
-                        round -> new StopCheck(round, request, registry.maintenance()).answer(rounds, answer))));
+                registry -> ask(rounds, round -> new StopCheck(round, request, registry.maintenance())
+                        .answer(rounds, answer))));
+    }
+
+    /** This node's registry is current, so no peer needs to send its topics. */
+    private static void ask(Rounds rounds, Consumer<Round> then) {
+        rounds.askAll(
+                ReportRequest.newBuilder().setMajorities(true).setTroubles(true),
+                round -> rounds.ask(
+                        node -> node == round.self(),
+                        ReportRequest.newBuilder().setTopics(true),
+                        topics -> then.accept(round.withTopicsOf(topics))));
     }
 
     private void answer(Rounds rounds, Consumer<Result<CheckStopResponse>> answer) {
@@ -145,6 +158,11 @@ final class StopCheck {
 
     private void take(int node, NodeReport report) {
         running.put(node, new TreeSet<>(report.getRunningGroupIdsList()));
+        report.getView().getLocalGroupsList().stream()
+                .filter(replica ->
+                        replica.getCompaction().getObstacle() == CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED)
+                .forEach(replica -> damaged.computeIfAbsent(replica.getGroupId(), first -> new TreeSet<>())
+                        .add(node));
         for (LedGroup group : report.getLedGroupsList()) {
             led.merge(
                     group.getGroupId(),
@@ -182,7 +200,9 @@ final class StopCheck {
         Optional<Obstacle> found;
         if (known != null) {
             LedGroup group = known.group();
-            found = obstacleIn(group, group.getVotersList()).or(() -> obstacleIn(group, group.getOutgoingList()));
+            found = obstacleIn(group, group.getVotersList())
+                    .or(() -> obstacleIn(group, group.getOutgoingList()))
+                    .or(() -> obstacleInBases(group));
         } else {
             found = Optional.of(new Obstacle(
                             "no-leader",
@@ -211,7 +231,7 @@ final class StopCheck {
         if (absences.isEmpty()) {
             return Optional.of(new Obstacle(
                     "no-spare-replica",
-                    request.getAcceptDowntime() ? Severity.SEVERITY_WARNING : Severity.SEVERITY_OUTAGE,
+                    severityOfDowntime(),
                     "cannot be served without it, for lack of three replicas",
                     "add replicas with `quorate topic alter TOPIC --replicas 3`, or pass --accept-downtime"));
         }
@@ -220,6 +240,30 @@ final class StopCheck {
                 Severity.SEVERITY_OUTAGE,
                 "would have no caught-up majority: " + String.join(", ", absences),
                 "wait for the other nodes; `quorate cluster status` says more"));
+    }
+
+    /** A replica with a damaged base votes, but cannot serve all records. */
+    private Optional<Obstacle> obstacleInBases(LedGroup group) {
+        List<Integer> voters = Stream.concat(group.getVotersList().stream(), group.getOutgoingList().stream())
+                .toList();
+        List<Integer> left = voters.stream()
+                .filter(voter ->
+                        nodeOf(voter) != stopping && whyAbsent(group, voter).isEmpty())
+                .map(StopCheck::nodeOf)
+                .toList();
+        if (voters.stream().noneMatch(voter -> nodeOf(voter) == stopping)
+                || !damaged.getOrDefault(group.getGroupId(), Set.of()).containsAll(left)) {
+            return Optional.empty();
+        }
+        return Optional.of(new Obstacle(
+                "no-spare-replica",
+                severityOfDowntime(),
+                "would have no intact replica: each other one has a damaged or missing pack or manifest",
+                "wait for the repair, or pass --accept-downtime; `quorate cluster status` says more"));
+    }
+
+    private Severity severityOfDowntime() {
+        return request.getAcceptDowntime() ? Severity.SEVERITY_WARNING : Severity.SEVERITY_OUTAGE;
     }
 
     private Optional<String> whyAbsent(LedGroup group, int voter) {

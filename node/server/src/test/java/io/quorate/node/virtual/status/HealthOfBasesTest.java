@@ -21,6 +21,8 @@ import io.quorate.node.virtual.CompactedTopic;
 import io.quorate.node.virtual.InspectedCluster;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.v1.CheckStopRequest;
+import io.quorate.v1.CheckStopResponse;
 import io.quorate.v1.ClusterStatus;
 import io.quorate.v1.DescribeClusterResponse;
 import java.nio.file.Path;
@@ -30,6 +32,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -95,6 +98,52 @@ class HealthOfBasesTest {
         assertStatus("healthy: all 3 nodes are up, everything has a leader and all its replicas");
         assertTrue(status().getAnyNodeMayFail());
         assertTrue(explain().isWell(), () -> explain().toString());
+    }
+
+    @Test
+    @DisplayName("does not stand in for the last whole replica when that node is to stop")
+    void lastWholeReplica() {
+        cluster.run(5_000);
+        CompactedTopic topic = new CompactedTopic(cluster, CompactedTopic.EAGER);
+        topic.overwrite(100, 1);
+        topic.awaitCompacted();
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.BasePiece);
+
+        losePack(topic, cluster.node(2));
+        assertEquals(List.of(), checkStop(1, false).getFindingsList());
+        losePack(topic, cluster.node(3));
+
+        CheckStopResponse answer = checkStop(1, false);
+        assertFalse(answer.getCanStop());
+        assertEquals(
+                "table/0 would have no intact replica: each other one has a damaged or missing pack or manifest",
+                answer.getFindings(0).getSentence());
+        assertTrue(checkStop(1, true).getCanStop());
+        assertTrue(checkStop(2, false).getCanStop());
+
+        cluster.network().drop((from, message) -> false);
+        topic.await("a repair", () -> topic.base(cluster.node(2)).isWhole());
+        cluster.run(5_000);
+        assertTrue(checkStop(1, false).getCanStop());
+    }
+
+    private void losePack(CompactedTopic topic, VirtualNode node) {
+        Path pack = topic.baseDirectory()
+                .resolve(topic.base(node).manifest().packs().get(0).name());
+        node.kill();
+        node.disk().lose(pack);
+        inspected.restart(node);
+        cluster.run(5_000);
+    }
+
+    private CheckStopResponse checkStop(int node, boolean acceptDowntime) {
+        CheckStopRequest request = CheckStopRequest.newBuilder()
+                .setNodeId(node)
+                .setAcceptDowntime(acceptDowntime)
+                .build();
+        return inspected
+                .<CheckStopResponse>ask(answer -> inspected.inspector.checkStop(request, answer))
+                .value();
     }
 
     /** A node gets only the replicas that are in trouble, and the command line gets all. */
