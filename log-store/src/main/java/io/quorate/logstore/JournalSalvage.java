@@ -51,7 +51,7 @@ public final class JournalSalvage {
      * The state of a log after the salvage.
      *
      * @param replaced the lost entries before intact ones, in order
-     * @param nextOffset the offset after the last record
+     * @param nextOffset the offset after the last record; in a damaged log, no record before it is known to be lost
      * @param mayLackEnd whether it may have had later entries
      */
     public record Outcome(List<LostEntry> replaced, long nextOffset, boolean mayLackEnd) {}
@@ -147,11 +147,11 @@ public final class JournalSalvage {
     }
 
     private static Outcome extend(LogStore store, JournalRemains.Log log, Substitute substitute) {
+        if (store.damage().isPresent()) {
+            return new Outcome(List.of(), offsetOf(store.damage().get(), store), true);
+        }
         EntryId last = store.recovered().terms().last();
         long nextOffset = store.recovered().nextOffset();
-        if (store.damage().isPresent()) {
-            return new Outcome(List.of(), nextOffset, true);
-        }
         List<LogEntry> added = new ArrayList<>();
         List<LostEntry> replaced = new ArrayList<>();
         for (LogEntry entry : log.entriesAfter(last.index())) {
@@ -174,6 +174,17 @@ public final class JournalSalvage {
             store.force();
         }
         return new Outcome(replaced, nextOffset, !log.endsBy(last.index()));
+    }
+
+    /** The offset after the last record before the damage. */
+    private static long offsetOf(Damage damage, LogStore store) {
+        long last = damage.firstIndex() - 1;
+        try {
+            List<LogEntry> before = last < store.firstIndex() ? List.of() : store.read(last, last, 1);
+            return before.isEmpty() ? store.firstOffset() : before.get(0).nextOffset();
+        } catch (CorruptLogException earlier) {
+            return store.firstOffset();
+        }
     }
 
     /** The entries between two others. They share the offsets evenly, because nothing tells their sizes. */

@@ -24,10 +24,12 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.recovery.LostJournal;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.virtual.StoredFrame;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.recovery.ReusedOffsetsTest;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.NodeId;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -164,6 +166,23 @@ class LostJournalTest {
         assertArrayEquals(
                 damaged,
                 node.disk().contents(ROOT.resolve("set-aside/journal-1").resolve(file.getFileName())));
+    }
+
+    @Test
+    @DisplayName("such a node doubts only the records from the damage on, if a segment is damaged too")
+    void damagedSegment() {
+        VirtualCluster cluster = killedSingleNode();
+        VirtualNode node = cluster.node(1);
+        node.start();
+        cluster.awaitReady();
+        StoredFrame rotting = StoredFrame.killAndList(node, EntryType.RECORDS).get(2);
+        rotting.rot(false);
+        node.disk().lose(ROOT.resolve("journal/0"));
+        node.disk().lose(ROOT.resolve("journal/1"));
+
+        String report = acceptLoss(node).toString();
+
+        assertTrue(report.contains("a/0: records from offset 2 on may be lost"), report);
     }
 
     @Test
