@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.quorate.internal.v1.SurveyedLog;
 import io.quorate.internal.v1.SurvivorReport;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.recovery.Plan;
@@ -91,6 +92,21 @@ class LongerDamagedLogTest {
         operator.recover(operator.planFrom(Optional.empty(), survivors), survivors);
 
         assertEquals(kept, served());
+    }
+
+    @Test
+    @DisplayName("keeps all intact records if the end of the longer log is unknown, and goes on behind a break")
+    void unknownEnd() {
+        damage(false, "", "h8", GONE);
+
+        Plan plan = operator.planFrom(Optional.empty(), survivors);
+        operator.recover(plan, survivors);
+
+        assertEquals("01234567", served());
+        assertEquals(8, plan.groups().get(1).nextOffset());
+        assertTrue(Breaks.lieBetween(
+                written.get(8).generation(),
+                VirtualCluster.marks(cluster.leader(ORDERS), ORDERS).generation()));
     }
 
     @Test
