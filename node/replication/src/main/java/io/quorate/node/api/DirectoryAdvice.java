@@ -145,24 +145,25 @@ public final class DirectoryAdvice {
     /** For a node that has cut the logs of these partitions, or has set them aside. */
     public static String newerCopiesGivenUp(List<String> partitions) {
         return "has given up the end of its copy of " + names(partitions)
-                + ", because a restore or a recovery has gone on without it, so acknowledged records may be lost:"
-                + " `quorate events` has the details; unless the log is in set-aside, only a backup has them, so keep"
+                + ", because the others have gone on without it after a restore, a recovery or an accepted loss, so"
+                + " acknowledged records may be lost: `quorate events` has the details; unless the log is in set-aside, only a backup has them, so keep"
                 + " that; this warning ends with a restart";
     }
 
     /** For a node that could not compare the logs of these partitions with those that took their place. */
     public static String copiesReplaced(List<String> partitions) {
         return "has replaced its copy of " + names(partitions)
-                + " from before a restore or a recovery, and could not compare it: if it was newer than the other"
-                + " copies, acknowledged records are lost and only a backup has them, so keep that; this warning ends"
+                + " from before a restore, a recovery or an accepted loss, and could not compare it: if it was newer"
+                + " than the other copies, acknowledged records are lost and only a backup has them, so keep that; this warning ends"
                 + " with a restart";
     }
 
     /** For logs that came to a node in a move that a restore has undone. */
     public static String newerCopiesUnused(List<String> partitions) {
         return "has an unused copy of " + names(partitions) + " from a move that a restore has undone, which may have"
-                + " records that the cluster lacks: " + DUMP + " prints them; save them before the partition moves"
-                + " again, which can delete this copy";
+                + " records that the cluster lacks: " + DUMP
+                + " prints them; save them, because the next move of the partition can"
+                + " delete this copy, which ends this warning";
     }
 
     /** For restored partitions that must first compare their copies with those of these nodes. */

@@ -34,7 +34,13 @@ public record BreakCut(RaftEvent.LogTruncated event, long firstOffset, long reco
             if (before.knows(index) && before.termAt(index) != entry.term()) {
                 TermStarts after = core.terms();
                 boolean isCut = after.knows(index) && after.termAt(index) == entry.term();
-                return isCut && end > entry.baseOffset() && Breaks.lieBetween(before.termAt(index), request.term())
+                // If a later leader has replaced the records before the break, they were never committed.
+                long lastTerm = before.last().term();
+                boolean wasReplacedBefore = entry.term() > lastTerm && !Breaks.lieBetween(lastTerm, entry.term());
+                return isCut
+                                && !wasReplacedBefore
+                                && end > entry.baseOffset()
+                                && Breaks.lieBetween(before.termAt(index), request.term())
                         ? new BreakCut(
                                 new RaftEvent.LogTruncated(request.term(), index),
                                 entry.baseOffset(),

@@ -263,6 +263,29 @@ class RestoreOrderTest {
         assertFalse(former.api().view().warnings().toString().contains("t/0"));
     }
 
+    @Test
+    @DisplayName("differs from such a leader's copy in a restore, if a later leader had replaced those records before")
+    void cutsOvertaken() {
+        cluster.topic("t");
+        VirtualNode former = cluster.leader(T0);
+        cluster.network().drop((from, message) -> from.equals(former.id()));
+        VirtualCluster.send(VirtualCluster.target(former, T0), VirtualCluster.plain("never acknowledged"));
+        cluster.run(100);
+        former.kill();
+        cluster.network().drop((from, message) -> false);
+        append("before", 2);
+        cluster.running().forEach(VirtualNode::kill);
+
+        cluster.all().forEach(VirtualNode::adopt);
+        cluster.all().forEach(VirtualNode::start);
+
+        cluster.await("the former leader to catch up", () -> hasApplied(former, 2));
+        cluster.run(VirtualCluster.HOUSEKEEPING_MILLIS);
+        assertTrue(cluster.events(former.id().value(), EventKind.LOG_TRUNCATED).stream()
+                .anyMatch(event -> event.groupId() == 1));
+        assertFalse(former.api().view().warnings().toString().contains("t/0"));
+    }
+
     @ParameterizedTest(name = "after {0} ms")
     @ValueSource(ints = {0, 1, 2, 3, 5, 8, 13, 21, 34})
     @DisplayName("finishes that after a power failure")
