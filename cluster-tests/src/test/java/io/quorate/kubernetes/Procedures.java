@@ -117,7 +117,9 @@ final class Procedures {
     private void awaitHealth() {
         Release.await("the cluster is healthy, and any one zone may fail", () -> {
             Command status = release.quorate("cluster status");
-            return status.exitCode() == 0 && status.output().contains("any one zone may fail");
+            return status.exitCode() == 0
+                    && status.output().contains("any one zone may fail")
+                    && !status.output().contains("not certain that any one zone");
         });
     }
 
