@@ -23,9 +23,9 @@ public enum Absence {
      * @param isLeaving whether the node is being removed. That state does not show that its disk is lost
      */
     public String trouble(int node, List<String> onlyCopies, boolean isLeaving) {
-        if (this == EMPTY_DISK && isLeaving && onlyCopies.isEmpty()) {
-            return "node " + node
-                    + " has lost its disk, and its replicas are missing until its removal has replaced them";
+        if ((this == EMPTY_DISK || this == GONE) && isLeaving && onlyCopies.isEmpty()) {
+            return "node " + node + (this == GONE ? " was declared gone" : " has lost its disk")
+                    + ", and its replicas are missing until its removal has replaced them";
         }
         String anew = DirectoryAdvice.startAnew(node, DirectoryAdvice.ITS_DIRECTORY);
         String atStake = DirectoryAdvice.onlyCopies(node, onlyCopies);

@@ -476,11 +476,25 @@ public record ClusterSnapshot(
         private String trouble(int id) {
             return answers.stream()
                     .sorted(Comparator.comparing(answer -> answer.getNodeId() != id))
-                    .flatMap(answer -> answer.getNodesList().stream())
-                    .filter(node -> node.getNodeId() == id && !node.getTrouble().isEmpty())
+                    .flatMap(answer -> answer.getNodesList().stream()
+                            .filter(node -> node.getNodeId() == id && !isOutdated(answer, node)))
                     .map(Node::getTrouble)
+                    .filter(trouble -> !trouble.isEmpty())
                     .findFirst()
                     .orElse("");
+        }
+
+        /** An answer may call a node lost that it does not hear, although a newer registry has readmitted that node. */
+        private boolean isOutdated(DescribeClusterResponse answer, Node node) {
+            return node.getStanding() == NodeStanding.NODE_STANDING_LOST
+                    && node.getState() != NodeState.NODE_STATE_UP
+                    && answers.stream()
+                            .filter(other -> other.getMetadata().getRole() != ReplicaRole.REPLICA_ROLE_FAILED)
+                            .filter(other -> other.getMetadata().getAppliedIndex()
+                                    > answer.getMetadata().getAppliedIndex())
+                            .flatMap(other -> other.getNodesList().stream())
+                            .anyMatch(newer -> newer.getNodeId() == node.getNodeId()
+                                    && newer.getStanding() != NodeStanding.NODE_STANDING_LOST);
         }
 
         private String standing(Node node) {
@@ -491,7 +505,7 @@ public record ClusterSnapshot(
                 case NODE_STANDING_ADDED -> "added";
                 case NODE_STANDING_LEAVING -> "leaving";
                 case NODE_STANDING_REMOVED -> "removed";
-                case NODE_STANDING_LOST -> "lost";
+                case NODE_STANDING_LOST -> isOutdated(answers.get(0), node) ? "" : "lost";
                 default -> "";
             };
         }

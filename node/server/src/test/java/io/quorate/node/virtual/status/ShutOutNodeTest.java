@@ -7,12 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.virtual.MergedViews;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.VirtualRecovery;
+import io.quorate.v1.DescribeClusterResponse;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -91,6 +94,29 @@ class ShutOutNodeTest {
         cluster.join(4);
         cluster.change(new ClusterChange.ReplaceNode(3, 4)).value();
         cluster.poll("a healthy cluster", () -> seen.problems().isEmpty());
+    }
+
+    @Test
+    @DisplayName("is not called gone after its readmission, although a node that is cut off has not heard of that")
+    void outdatedWitness() {
+        shutOut(Reason.DECLARED_GONE);
+        DescribeClusterResponse outdated = viewOf(cluster.node(1));
+        third.loseDisk();
+        third.start();
+        cluster.run(3_000);
+        cluster.change(new ClusterChange.ReadmitNode(3)).value();
+        cluster.poll("a healthy cluster", () -> seen.problems().isEmpty());
+
+        ClusterSnapshot.NodeView readmitted = ClusterSnapshot.of(
+                        List.of(outdated, viewOf(cluster.node(2)), viewOf(third)))
+                .nodes()
+                .get(2);
+
+        assertEquals(List.of("", ""), List.of(readmitted.standing(), readmitted.trouble()));
+    }
+
+    private static DescribeClusterResponse viewOf(VirtualNode node) {
+        return ViewCodec.toProto(node.api().view(), "1", "");
     }
 
     @ParameterizedTest(name = "{0}")
