@@ -38,7 +38,7 @@ public final class PeerRecords {
     }
 
     /** Returns the records including changes that are not durable yet. */
-    KnownPeers latest() {
+    public KnownPeers latest() {
         return latest;
     }
 

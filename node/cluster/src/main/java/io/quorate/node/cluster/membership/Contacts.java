@@ -73,10 +73,13 @@ public record Contacts(
                         found.admission(), found.incarnation(), found.state() == NodeRecord.State.REMOVED));
     }
 
-    /** Returns the disk id with which this node has met a founder; 0 if it has not. */
+    /**
+     * Returns the disk id with which this node has met a founder as a member; 0 if it has not. A disk that has only asked for
+     * admission may be the second one of its node, and must not get the votes of the first.
+     */
     public long firstDisk(NodeId node) {
-        return Optional.ofNullable(records.durable().nodes().get(node))
-                .filter(known -> known.admission() == 0)
+        return Optional.ofNullable(records.latest().nodes().get(node))
+                .filter(known -> known.admission() == 0 && known.seen().isPresent())
                 .map(KnownPeers.Known::incarnation)
                 .orElse(0L);
     }

@@ -83,7 +83,7 @@ public final class MetadataService implements ReplicaListener {
 
     /**
      * @param asking returns the disk id of a node that asks to be admitted
-     * @param firstDisks returns the disk id with which this node has met a founder; 0 if it has not
+     * @param firstDisks returns the disk id with which this node has met a founder as a member; 0 if it has not
      * @param snapshot the registry's snapshot on disk, if there is one
      * @param newReplica creates the registry's replica
      */

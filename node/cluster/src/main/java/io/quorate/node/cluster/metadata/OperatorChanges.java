@@ -62,7 +62,7 @@ final class OperatorChanges {
 
     /**
      * @param asking returns the disk id of a node that asks to be admitted
-     * @param firstDisks returns the disk id with which this node has met a founder; 0 if it has not
+     * @param firstDisks returns the disk id with which this node has met a founder as a member; 0 if it has not
      */
     OperatorChanges(
             MetadataStateMachine registry,
@@ -294,7 +294,7 @@ final class OperatorChanges {
 
     /**
      * The registry counts and changes only the nodes that it has. A founder votes before it reports, and may die in
-     * between. One that this node has never met stays out unless it leaves, so that its first disk may still come.
+     * between. One that this node has never met as a member stays out unless it leaves, so that its first disk may still come.
      */
     private void registerFounders(NodeId leaving) {
         for (NodeId node : reconciler.nodesOfMembers()) {

@@ -17,6 +17,7 @@ import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.PreVoteRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -449,15 +451,52 @@ class MembersTest {
 
     private static VirtualCluster startedWithUnregistered(int size, int founder) {
         VirtualCluster cluster = new VirtualCluster(size);
-        // Only the status of an admitted node gets it registered.
+        // The first status of an admitted node gets its disk recorded, and the next one gets it registered.
+        AtomicLong firstMillis = new AtomicLong(Long.MAX_VALUE);
         cluster.network()
                 .drop((from, message) -> from.value() == founder
-                        && message instanceof PeerMessage.Status status
-                        && status.admission().isPresent());
+                        && isOfMember(message)
+                        && cluster.currentTimeMillis()
+                                > firstMillis.accumulateAndGet(cluster.currentTimeMillis(), Math::min));
         cluster.all().forEach(VirtualNode::start);
         cluster.await(
                 "the others to serve", () -> cluster.node(founder % 3 + 1).api().isReady());
         return cluster;
+    }
+
+    private static boolean isOfMember(PeerMessage message) {
+        return message instanceof PeerMessage.Status status
+                && status.admission().isPresent();
+    }
+
+    @ParameterizedTest(name = "node {0} is removed")
+    @ValueSource(ints = {1, 5})
+    @DisplayName(
+            "a removal does not admit the second disk of an unregistered founder, although the leader knows no other:")
+    void secondDiskOfUnregisteredFounder(int removed) {
+        VirtualCluster cluster = new VirtualCluster(5);
+        VirtualNode founder = cluster.node(5);
+        cluster.network().drop((from, message) -> from.value() == 5 && isOfMember(message));
+        IntStream.of(1, 2, 3, 5).forEach(node -> cluster.node(node).start());
+        cluster.await("the others to serve", () -> cluster.node(1).api().isReady());
+        cluster.await("node 5 to be admitted", () -> founder.disk().exists(Path.of("/data/groups/0")));
+        founder.kill();
+        founder.loseDisk();
+        founder.start();
+        cluster.node(4).start();
+        cluster.await("node 4 to serve", () -> cluster.node(4).api().isReady());
+        IntStream.of(1, 2, 3).forEach(node -> cluster.network().keepFromLeadingRegistry(new NodeId(node)));
+        VirtualNode former = cluster.metadataLeader();
+        former.kill();
+        former.start();
+        cluster.run(5_000);
+        assertEquals(cluster.node(4), cluster.metadataLeader());
+        cluster.create("on-each-node", 5, 1, 0).value();
+
+        cluster.change(new ClusterChange.RemoveNode(removed)).value();
+
+        cluster.run(5_000);
+        assertFalse(founder.disk().exists(Path.of("/data/groups/0")));
     }
 
     @ParameterizedTest(name = "node {0}")
