@@ -48,7 +48,7 @@ import java.util.stream.Collectors;
  * </ol>
  */
 public final class RecoveryRun {
-    /** What a run has met, so that a test can tell that its seeds are worth their time. */
+    /** A state that a run has met. A test demands that its seeds reach these states. */
     public enum Sighting {
         COMPLETE,
         MAY_LACK,
