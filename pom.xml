@@ -62,7 +62,8 @@
     <!-- Most tests end before the optimising compiler pays off, and it takes a processor from them. Without the second
          option, the code cache would shrink. -->
     <quorate.test-compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</quorate.test-compiler>
-    <!-- Tests that compute for a minute gain from it, if it inlines little. So does javac, which gets the same options from .mvn/jvm.config. -->
+    <!-- Tests that compute for a minute gain from it, if it inlines little. So does .ci/lint. Other runs of Maven
+         lack it, because .mvn/jvm.config says that the machine is no server. -->
     <quorate.optimising-compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6</quorate.optimising-compiler>
 
     <!-- Replaced by -Dquick. -->
@@ -694,7 +695,6 @@
               <palantirJavaFormat>
                 <version>2.80.0</version>
               </palantirJavaFormat>
-              <removeUnusedImports/>
               <licenseHeader>
                 <content>/* SPDX-License-Identifier: Apache-2.0 */</content>
               </licenseHeader>
