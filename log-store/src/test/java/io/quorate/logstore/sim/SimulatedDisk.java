@@ -18,9 +18,6 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
@@ -63,8 +60,8 @@ public final class SimulatedDisk implements TamperableDisk {
     /** The state that all runs share. */
     private static final class Platter {
         final Prng random;
-        final TreeMap<Path, SimulatedFile> seen = new TreeMap<>();
-        final TreeMap<Path, SimulatedFile> durable = new TreeMap<>();
+        final NamedFiles seen = new NamedFiles();
+        final NamedFiles durable = new NamedFiles();
         final List<NameChange> unforced = new ArrayList<>();
         final TreeSet<Path> directories = new TreeSet<>();
         final TreeSet<Path> locks = new TreeSet<>();
@@ -99,7 +96,7 @@ public final class SimulatedDisk implements TamperableDisk {
     private sealed interface NameChange {
         Path directory();
 
-        void applyTo(TreeMap<Path, SimulatedFile> names);
+        void applyTo(NamedFiles names);
     }
 
     private record Created(Path path, SimulatedFile file) implements NameChange {
@@ -109,7 +106,7 @@ public final class SimulatedDisk implements TamperableDisk {
         }
 
         @Override
-        public void applyTo(TreeMap<Path, SimulatedFile> names) {
+        public void applyTo(NamedFiles names) {
             names.put(path, file);
         }
     }
@@ -121,7 +118,7 @@ public final class SimulatedDisk implements TamperableDisk {
         }
 
         @Override
-        public void applyTo(TreeMap<Path, SimulatedFile> names) {
+        public void applyTo(NamedFiles names) {
             names.remove(from, file);
             names.put(to, file);
         }
@@ -134,11 +131,11 @@ public final class SimulatedDisk implements TamperableDisk {
         }
 
         @Override
-        public void applyTo(TreeMap<Path, SimulatedFile> names) {
-            for (Path path : List.copyOf(names.keySet())) {
-                if (path.startsWith(from)) {
-                    names.put(to.resolve(from.relativize(path)), names.remove(path));
-                }
+        public void applyTo(NamedFiles names) {
+            for (Path path : names.below(from)) {
+                SimulatedFile file = names.get(path);
+                names.remove(path, file);
+                names.put(to.resolve(from.relativize(path)), file);
             }
         }
     }
@@ -150,7 +147,7 @@ public final class SimulatedDisk implements TamperableDisk {
         }
 
         @Override
-        public void applyTo(TreeMap<Path, SimulatedFile> names) {
+        public void applyTo(NamedFiles names) {
             names.remove(path, file);
         }
     }
@@ -317,7 +314,7 @@ public final class SimulatedDisk implements TamperableDisk {
         synchronized (platter) {
             SimulatedDisk image = new SimulatedDisk(0);
             files.stream()
-                    .filter(platter.durable::containsKey)
+                    .filter(platter.durable::has)
                     .forEach(path -> image.platter.seen.put(
                             path, platter.durable.get(path).forcedCopy()));
             return image;
@@ -327,10 +324,9 @@ public final class SimulatedDisk implements TamperableDisk {
     /** The files with rotten or unreadable bytes. */
     public List<Path> rotten(Path directory) {
         synchronized (platter) {
-            return platter.durable.entrySet().stream()
-                    .filter(named -> named.getKey().startsWith(directory)
-                            && named.getValue().isRotten())
-                    .map(Map.Entry::getKey)
+            return platter.durable.below(directory).stream()
+                    .filter(path -> platter.durable.get(path).isRotten())
+                    .sorted()
                     .toList();
         }
     }
@@ -342,14 +338,11 @@ public final class SimulatedDisk implements TamperableDisk {
     public SimulatedDisk forcedOnly(Path directory, Predicate<Path> withRot) {
         synchronized (platter) {
             SimulatedDisk image = new SimulatedDisk(0);
-            for (var named : platter.durable.tailMap(firstIn(directory)).entrySet()) {
-                if (!named.getKey().startsWith(directory)) {
-                    break;
-                }
-                SimulatedFile copy = named.getValue().forcedCopy(withRot.test(named.getKey()));
-                image.platter.seen.put(named.getKey(), copy);
-                image.platter.durable.put(named.getKey(), copy);
-                image.makeDirectories(named.getKey().getParent());
+            for (Path path : platter.durable.below(directory)) {
+                SimulatedFile copy = platter.durable.get(path).forcedCopy(withRot.test(path));
+                image.platter.seen.put(path, copy);
+                image.platter.durable.put(path, copy);
+                image.makeDirectories(path.getParent());
             }
             return image;
         }
@@ -364,7 +357,7 @@ public final class SimulatedDisk implements TamperableDisk {
             SimulatedDisk copy = new SimulatedDisk(seed);
             copy.platter.births = platter.births;
             platter.directories.forEach(copy::makeDirectories);
-            platter.seen.forEach((path, file) -> copy.plant(path, file.contents()));
+            platter.seen.sorted().forEach((path, file) -> copy.plant(path, file.contents()));
             return copy;
         }
     }
@@ -375,7 +368,7 @@ public final class SimulatedDisk implements TamperableDisk {
             SimulatedDisk snapshot = new SimulatedDisk(seed);
             snapshot.platter.births = platter.births;
             platter.directories.forEach(snapshot::makeDirectories);
-            platter.seen.forEach((path, file) -> {
+            platter.seen.sorted().forEach((path, file) -> {
                 SimulatedFile same = new SimulatedFile(file.birth());
                 same.replace(file.contents());
                 snapshot.platter.seen.put(path, same);
@@ -421,8 +414,9 @@ public final class SimulatedDisk implements TamperableDisk {
     @Override
     public void plant(Path path, byte[] contents) {
         synchronized (platter) {
-            SimulatedFile file = platter.seen.computeIfAbsent(path, p -> platter.newFile());
+            SimulatedFile file = platter.seen.has(path) ? platter.seen.get(path) : platter.newFile();
             file.replace(contents);
+            platter.seen.put(path, file);
             platter.durable.put(path, file);
             makeDirectories(path.getParent());
         }
@@ -474,8 +468,8 @@ public final class SimulatedDisk implements TamperableDisk {
     @Override
     public void lose(Path path) {
         synchronized (platter) {
-            platter.seen.remove(path);
-            platter.durable.remove(path);
+            platter.seen.remove(path, platter.seen.get(path));
+            platter.durable.remove(path, platter.durable.get(path));
         }
     }
 
@@ -497,13 +491,12 @@ public final class SimulatedDisk implements TamperableDisk {
             }
         }
         platter.unforced.clear();
-        platter.seen.clear();
-        platter.seen.putAll(platter.durable);
-        // A surviving file keeps its directory.
-        platter.durable.keySet().forEach(path -> makeDirectories(path.getParent()));
-        for (SimulatedFile file : platter.seen.values()) {
+        platter.seen.replaceWith(platter.durable);
+        platter.seen.sorted().forEach((path, file) -> {
+            // A surviving file keeps its directory.
+            makeDirectories(path.getParent());
             file.crash(platter.random, platter.crashPolicy);
-        }
+        });
         platter.locks.clear();
         platter.crashAt = NEVER;
         platter.onPowerFailure.run();
@@ -552,7 +545,7 @@ public final class SimulatedDisk implements TamperableDisk {
         platter.beforeChange.run();
         synchronized (platter) {
             checkUp();
-            if (platter.seen.containsKey(path) || platter.directories.contains(path)) {
+            if (platter.seen.has(path) || platter.directories.contains(path)) {
                 throw new FileAlreadyExistsException(path.toString());
             }
             requireDirectory(path.getParent());
@@ -600,7 +593,7 @@ public final class SimulatedDisk implements TamperableDisk {
         synchronized (platter) {
             checkUp();
             requireNoFile(path.getParent());
-            return platter.seen.containsKey(path) || platter.directories.contains(path);
+            return platter.seen.has(path) || platter.directories.contains(path);
         }
     }
 
@@ -609,21 +602,16 @@ public final class SimulatedDisk implements TamperableDisk {
         synchronized (platter) {
             checkUp();
             requireNoFile(directory);
-            TreeSet<String> names = new TreeSet<>();
-            addChildren(directory, platter.seen.navigableKeySet(), names);
-            addChildren(directory, platter.directories, names);
-            return List.copyOf(names);
-        }
-    }
-
-    private static void addChildren(Path directory, NavigableSet<Path> paths, TreeSet<String> names) {
-        for (Path path : paths.tailSet(firstIn(directory))) {
-            if (!path.startsWith(directory)) {
-                return;
+            List<String> names = new ArrayList<>(platter.seen.namesIn(directory));
+            for (Path path : platter.directories.tailSet(firstIn(directory))) {
+                if (!path.startsWith(directory)) {
+                    break;
+                }
+                if (path.getNameCount() == directory.getNameCount() + 1) {
+                    names.add(path.getFileName().toString());
+                }
             }
-            if (path.getNameCount() == directory.getNameCount() + 1) {
-                names.add(path.getFileName().toString());
-            }
+            return names.stream().sorted().distinct().toList();
         }
     }
 
@@ -651,7 +639,7 @@ public final class SimulatedDisk implements TamperableDisk {
 
     /** A real disk fails here too. Unchecked, so that tests can look at this disk without handling exceptions. */
     private void requireNoFile(Path directory) {
-        if (directory != null && platter.seen.containsKey(directory)) {
+        if (directory != null && platter.seen.has(directory)) {
             throw new UncheckedIOException(new NotDirectoryException(directory.toString()));
         }
     }
@@ -748,7 +736,7 @@ public final class SimulatedDisk implements TamperableDisk {
 
     private long usedBytes() {
         long used = 0;
-        for (SimulatedFile file : platter.seen.values()) {
+        for (SimulatedFile file : platter.seen.all()) {
             used += file.size();
         }
         return used;
