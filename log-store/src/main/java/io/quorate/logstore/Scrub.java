@@ -105,7 +105,8 @@ public final class Scrub {
         // The handle keeps a trim from recycling the file during the read.
         try (SegmentFiles.Handle held = log.acquire(segment);
                 DiskFile file = openUncached(disk, segment.path())) {
-            FrameReader reader = new FrameReader(segment.path(), file, segment.seed(), BUFFER_BYTES);
+            FrameReader reader =
+                    new FrameReader(segment.path(), file, segment.seed(), (int) Math.min(BUFFER_BYTES, end - start));
             while (tally.extent().end() < end && tally.extent().end() - start < maxBytes) {
                 long position = tally.extent().end();
                 if (reader.look(position, end) != FrameReader.Look.FRAME

@@ -38,17 +38,22 @@ public final class ArchivedLog {
     public record Item(String name, long bytes, Location at) {
 
         public boolean isManifest() {
-            return name.equals(at.name(Manifest.SUFFIX));
+            return isNamed(Manifest.SUFFIX);
         }
 
         /** Whether it is a leader's note that the pack at its location is damaged. */
         public boolean isNoteOnPack() {
-            return name.equals(at.name(Pack.SUFFIX) + FolderCheck.NOTE_SUFFIX);
+            return isNamed(Pack.SUFFIX + FolderCheck.NOTE_SUFFIX);
         }
 
         /** Whether it is a pack that was made from the log. */
         public boolean hasEntries() {
-            return at.lastIndex() > 0 && name.equals(at.name(Pack.SUFFIX));
+            return at.lastIndex() > 0 && isNamed(Pack.SUFFIX);
+        }
+
+        /** The suffix rules out most objects, and costs far less than the whole name. */
+        private boolean isNamed(String suffix) {
+            return name.endsWith(suffix) && name.equals(at.name(suffix));
         }
     }
 
@@ -204,7 +209,7 @@ public final class ArchivedLog {
     /** The packs with entries after this index. */
     public List<Item> packsByFirstIndex(long afterIndex) {
         return items.stream()
-                .filter(item -> item.hasEntries() && item.at().lastIndex() > afterIndex)
+                .filter(item -> item.at().lastIndex() > afterIndex && item.hasEntries())
                 .sorted(Comparator.comparingLong(item -> item.at().firstIndex()))
                 .toList();
     }
