@@ -242,7 +242,7 @@ public final class VirtualCluster {
 
     /** Waits until the registry has every node. A founder votes before it is registered. */
     public void awaitRegistered() {
-        await("all nodes registered", () -> metadataLeader().api().view().nodes().stream()
+        poll("all nodes registered", () -> metadataLeader().api().view().nodes().stream()
                 .noneMatch(node -> node.clientAddress().isEmpty()));
     }
 
