@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationReport;
 import io.quorate.sim.scenario.Scenario;
+import io.quorate.sim.soak.Soak;
 import io.quorate.sim.time.Timeline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
@@ -46,18 +46,7 @@ class SimulationReplayTest {
                 .map(seed -> FirstRuns.of(Long.decode(seed)).toString())
                 .toList();
 
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        SimulationMain.class.getName(),
-                        "11",
-                        "12",
-                        "13")
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        Process process = Soak.startJvm(SimulationMain.class, 3, "11", "12", "13");
         List<String> elsewhere = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
                 .lines()
                 .toList();

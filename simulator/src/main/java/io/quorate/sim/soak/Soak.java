@@ -99,33 +99,13 @@ public final class Soak {
     /** Runs one of n worker processes, which gets every n-th seed. Reads its output and returns its exit code. */
     private Integer runWorker(int number) throws IOException, InterruptedException {
         int share = options.seeds() / options.processes() + (number < options.seeds() % options.processes() ? 1 : 0);
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:+UseSerialGC",
-                        // Only Linux has huge pages. With less inlining, the compiler is done much sooner.
-                        "-XX:+IgnoreUnrecognizedVMOptions",
-                        "-XX:-PrintWarnings",
-                        "-Xlog:disable",
-                        "-XX:+UseTransparentHugePages",
-                        "-XX:FreqInlineSize=50",
-                        "-XX:InlineSmallCode=1000",
-                        "-XX:MaxInlineLevel=6",
-                        // The simulated disks of a seed with many partitions hold more than 512 MiB.
-                        "-Xmx2g",
-                        "-Xms1g",
-                        "-Xmn512m",
-                        "-XX:MaxDirectMemorySize=768m",
-                        // The optimising compiler pays off only after some hundred seeds.
-                        "-XX:TieredStopAtLevel=" + (share < 200 ? 1 : 4),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        SoakWorker.class.getName(),
-                        Long.toString(options.first() + number),
-                        Integer.toString(options.processes()),
-                        Integer.toString(share),
-                        Boolean.toString(options.ofQueues()))
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        Process process = startJvm(
+                SoakWorker.class,
+                share,
+                Long.toString(options.first() + number),
+                Integer.toString(options.processes()),
+                Integer.toString(share),
+                Boolean.toString(options.ofQueues()));
         try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 take(number, line);
@@ -134,6 +114,36 @@ public final class Soak {
         } finally {
             process.destroy();
         }
+    }
+
+    /** Starts a main class in another JVM, with the options that suit this many seeds. */
+    public static Process startJvm(Class<?> main, int seeds, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseSerialGC",
+                // Only Linux has huge pages. With less inlining, the compiler is done much sooner.
+                "-XX:+IgnoreUnrecognizedVMOptions",
+                "-XX:-PrintWarnings",
+                "-Xlog:disable",
+                "-XX:+UseTransparentHugePages",
+                "-XX:FreqInlineSize=50",
+                "-XX:InlineSmallCode=1000",
+                "-XX:MaxInlineLevel=6",
+                // The simulated disks of a seed with many partitions hold more than 512 MiB.
+                "-Xmx2g",
+                "-Xms1g",
+                "-Xmn512m",
+                "-XX:MetaspaceSize=256m",
+                "-XX:MaxDirectMemorySize=768m",
+                // The optimising compiler pays off only after some hundred seeds.
+                "-XX:TieredStopAtLevel=" + (seeds < 200 ? 1 : 4),
+                "-cp",
+                System.getProperty("java.class.path"),
+                main.getName()));
+        command.addAll(List.of(arguments));
+        return new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
     }
 
     private synchronized void take(int process, String line) {
