@@ -20,6 +20,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -35,17 +36,15 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Timeout(300)
 @Execution(ExecutionMode.CONCURRENT)
 class ReleaseIT {
-    @TempDir
-    Path directory;
+    private static Path release;
 
-    private Path release;
     /** Where the user is, and may write. */
     private Path home;
 
     private ReleasedCommand quorate;
 
-    @BeforeEach
-    void unpack() throws Exception {
+    @BeforeAll
+    static void unpack(@TempDir Path directory) throws Exception {
         Path archive = only(Path.of("target"), "quorate-*.tar.gz").toAbsolutePath();
         Path place = Files.createDirectory(directory.resolve("my programs"));
         assertEquals("", run("tar", "xzf", archive.toString(), "-C", place.toString()));
@@ -57,6 +56,12 @@ class ReleaseIT {
                         file, PosixFilePermissions.fromString(mayRun ? "r-xr-xr-x" : "r--r--r--"));
             }
         }
+        // JUnit closes its directories to other users.
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+
+    @BeforeEach
+    void makeHome(@TempDir Path directory) throws IOException {
         home = Files.createDirectory(directory.resolve("home"));
         quorate = ReleasedCommand.asOrdinaryUser(release.resolve("bin/quorate"), home);
     }
@@ -135,9 +140,16 @@ class ReleaseIT {
     }
 
     @Test
+    @DisplayName("runs the training from which the launcher makes the user's archive of classes")
+    void trains() throws Exception {
+        quorate.run("training");
+    }
+
+    @Test
     @DisplayName("starts with an archive of classes as soon as the user has one")
     void startsFast() throws Exception {
-        quorate.run(Map.of("QUORATE_CDS", "own"), "training");
+        // The build archives all classes of the training, which takes long. Those of one verb show the same here.
+        quorate.run(Map.of("QUORATE_CDS", "own"), "--version");
 
         String loaded =
                 quorate.run(Map.of("QUORATE_CDS", "auto", "QUORATE_JAVA_OPTS", "-Xlog:class+load:stdout"), "--version");
@@ -154,7 +166,7 @@ class ReleaseIT {
     @Test
     @DisplayName("restarts a dev cluster with an added node that never joined, and mentions that node")
     void devAfterNodeAdd() throws Exception {
-        String[] dev = {"dev", "--nodes", "1", "--port", "0"};
+        String[] dev = {"dev", "--nodes", "1", "--port", "0", "--jvm=" + ReleasedCommand.QUICK_COMPILER};
         Process first = quorate.start(dev);
         assertTrue(startedSaying(first).contains("ready in"));
         quorate.run("node", "add", "2=127.0.0.1:1");

@@ -46,33 +46,43 @@ final class ReleasedCommand {
         }
     }
 
+    /** A node that lives for seconds gains nothing from the optimising compiler, and pays for it. */
+    static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
+
     /** The user {@code nobody} and its group have this number on every Linux. */
     private static final int NOBODY = 65_534;
 
     private final String launcher;
     private final Path directory;
     private final List<String> asUser;
+    /** The value of {@code QUORATE_CDS}. */
+    private final String archive;
 
-    private ReleasedCommand(Path launcher, Path directory, List<String> asUser) {
+    private ReleasedCommand(Path launcher, Path directory, List<String> asUser, String archive) {
         this.launcher = launcher.toAbsolutePath().toString();
         this.directory = directory;
         this.asUser = asUser;
-    }
-
-    /** @param directory its working directory, which also gets its data */
-    ReleasedCommand(Path launcher, Path directory) {
-        this(launcher, directory, List.of());
+        this.archive = archive;
     }
 
     /**
-     * Runs the command as an ordinary user: the one that runs the tests or, if that is root, {@code nobody}. If that is
-     * impossible, the test is skipped.
+     * Runs the command of the source tree, with the build's archive of classes.
+     *
+     * @param directory its working directory, which also gets its data
+     */
+    ReleasedCommand(Path launcher, Path directory) {
+        this(launcher, directory, List.of(), "auto");
+    }
+
+    /**
+     * Runs the command of a release as an ordinary user: the one that runs the tests or, if that is root, {@code nobody}.
+     * If that is impossible, the test is skipped. It makes no archive of classes, which would slow the tests down.
      *
      * @param directory gets this user as its owner
      */
     static ReleasedCommand asOrdinaryUser(Path launcher, Path directory) throws IOException {
         if (!Files.getAttribute(directory, "unix:uid").equals(0)) {
-            return new ReleasedCommand(launcher, directory);
+            return new ReleasedCommand(launcher, directory, List.of(), "off");
         }
         assumeTrue(
                 Files.isExecutable(Path.of("/usr/bin/setpriv")),
@@ -83,7 +93,8 @@ final class ReleasedCommand {
         return new ReleasedCommand(
                 launcher,
                 directory,
-                List.of("/usr/bin/setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
+                List.of("/usr/bin/setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"),
+                "off");
     }
 
     /** Runs the command, checks that it succeeds, and returns its output. */
@@ -113,8 +124,7 @@ final class ReleasedCommand {
         builder.environment().keySet().removeIf(name -> name.startsWith("QUORATE_") || name.startsWith("XDG_"));
         builder.environment().put("HOME", directory.toString());
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        // Only one test is about the archive of classes. Elsewhere, making it would slow the tests down.
-        builder.environment().put("QUORATE_CDS", "off");
+        builder.environment().put("QUORATE_CDS", archive);
         builder.environment().putAll(environment);
         return builder.start();
     }
@@ -125,6 +135,7 @@ final class ReleasedCommand {
         List<Integer> ports = LoopbackPorts.check(List.of(0, 0));
         String address = LoopbackPorts.HOST + ":" + ports.get(0);
         Process process = start(
+                Map.of("QUORATE_JAVA_OPTS", QUICK_COMPILER),
                 "server",
                 "--config",
                 configuration.toAbsolutePath().toString(),
