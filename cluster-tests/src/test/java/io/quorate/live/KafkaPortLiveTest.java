@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("kafka")
-@DisplayName("A node with the shipped options")
+@DisplayName("A node with the shipped limits of memory")
 class KafkaPortLiveTest {
     private static final int CONNECTIONS = 3_000;
     private static final int FETCHERS = 2_000;
@@ -100,7 +100,7 @@ class KafkaPortLiveTest {
         int port = LiveCluster.freePorts(1).get(0);
         String address = "127.0.0.1:" + port;
         List<SocketChannel> crowd = new ArrayList<>();
-        try (LiveCluster cluster = LiveCluster.startAsShipped(directory, 1, Map.of("QUORATE_KAFKA_LISTEN", address));
+        try (LiveCluster cluster = startListeningOn(address);
                 QuorateClient grpc = cluster.connect(Duration.ofSeconds(30));
                 RawClient client = new RawClient(address)) {
             grpc.admin().createTopic("orders", 50, 1);
@@ -137,7 +137,7 @@ class KafkaPortLiveTest {
         int port = LiveCluster.freePorts(1).get(0);
         String address = "127.0.0.1:" + port;
         List<SocketChannel> crowd = new ArrayList<>();
-        try (LiveCluster cluster = LiveCluster.startAsShipped(directory, 1, Map.of("QUORATE_KAFKA_LISTEN", address));
+        try (LiveCluster cluster = startListeningOn(address);
                 QuorateClient grpc = cluster.connect(Duration.ofSeconds(30));
                 RawClient client = new RawClient(address)) {
             grpc.admin().createTopic("orders", 1, 1);
@@ -176,6 +176,12 @@ class KafkaPortLiveTest {
                 connection.close();
             }
         }
+    }
+
+    private LiveCluster startListeningOn(String address) {
+        String options = String.join(" ", QuorateProcess.QUICK_OPTIONS);
+        return LiveCluster.startAsShipped(
+                directory, 1, Map.of("QUORATE_KAFKA_LISTEN", address, "QUORATE_JAVA_OPTS", options));
     }
 
     private static SocketChannel sendWhatFits(int port, ByteBuffer bytes) throws IOException {
