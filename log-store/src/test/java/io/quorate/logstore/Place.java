@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.logstore;
 
+import io.quorate.logstore.io.Volumes;
 import io.quorate.logstore.io.Volumes.Volume;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -17,12 +18,17 @@ record Place(Optional<Volume> volume, boolean directIo) {
     static final Place SIMULATED = new Place(Optional.empty(), true);
 
     static Stream<Place> all() {
-        return Stream.concat(Stream.of(SIMULATED, new Place(Optional.empty(), false)), on(Volume.values()));
+        return Stream.concat(simulated(SIMULATED, new Place(Optional.empty(), false)), on(Volume.values()));
     }
 
     /** For classes with many cases. The temporary directory is left out, because its forces are slow. */
     static Stream<Place> basic() {
-        return Stream.concat(Stream.of(SIMULATED), on(Volume.EXT4, Volume.XFS, Volume.TMPFS));
+        return Stream.concat(simulated(SIMULATED), on(Volume.EXT4, Volume.XFS, Volume.TMPFS));
+    }
+
+    /** Every build tries these, so the suite {@code filesystems} does not repeat them. */
+    private static Stream<Place> simulated(Place... places) {
+        return Volumes.areMounted() ? Stream.empty() : Stream.of(places);
     }
 
     private static Stream<Place> on(Volume... volumes) {

@@ -42,16 +42,19 @@ public final class Volumes implements BeforeAllCallback, AfterAllCallback {
             this.format = List.of(format);
         }
 
-        /** Only the suite {@code filesystems} mounts anything. */
         public boolean isTried() {
-            return this == TEMPORARY_DIRECTORY
-                    || System.getProperty("suite", "").contains("filesystems");
+            return this == TEMPORARY_DIRECTORY || areMounted();
         }
     }
 
     private final Map<Volume, Path> mounted = new EnumMap<>(Volume.class);
     private final Map<Volume, Path> images = new EnumMap<>(Volume.class);
     private Path root;
+
+    /** Only the suite {@code filesystems} mounts anything. */
+    public static boolean areMounted() {
+        return System.getProperty("suite", "").contains("filesystems");
+    }
 
     @Override
     public void beforeAll(ExtensionContext context) throws IOException {
