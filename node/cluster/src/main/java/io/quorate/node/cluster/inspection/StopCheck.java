@@ -242,7 +242,10 @@ final class StopCheck {
                 "wait for the other nodes; `quorate cluster status` says more"));
     }
 
-    /** A replica with a damaged base votes, but cannot serve all records. */
+    /**
+     * A replica with a damaged base votes, but cannot serve all records. One intact replica is enough: a damaged leader copies its
+     * files from that one, or else hands over to it.
+     */
     private Optional<Obstacle> obstacleInBases(LedGroup group) {
         List<Integer> voters = Stream.concat(group.getVotersList().stream(), group.getOutgoingList().stream())
                 .toList();

@@ -360,6 +360,11 @@ public final class BaseKeeper {
                     // The leader may have taken its next step meanwhile.
                     replica.core().leader().ifPresent(leader -> members.statusOf(leader)
                             .ifPresent(status -> copyIfBetter(MemberId.node(leader), status)));
+                } else if (local.isInUse()
+                        && replica.isReadyLeader()
+                        && !replica.base().isWhole()) {
+                    // The next status may begin another copy before repair() finds the files free, again and again.
+                    wholeSuccessor().ifPresent(replica.peers()::handOver);
                 }
             }
         });
@@ -378,11 +383,13 @@ public final class BaseKeeper {
         if (failedRepairs % 2 == 0 && !replica.base().isLost()) {
             beginCopy(context.self()).start(replica.base().manifest());
         } else if (failedRepairs > 2 && replica.isReadyLeader()) {
-            members.others().stream()
-                    .filter(members::mayHaveAllRecords)
-                    .findFirst()
-                    .ifPresentOrElse(replica.peers()::handOver, loss::takeFromArchive);
+            wholeSuccessor().ifPresentOrElse(replica.peers()::handOver, loss::takeFromArchive);
         }
+    }
+
+    /** A member's last status outlasts its node, so the successor must also answer. */
+    private Optional<NodeId> wholeSuccessor() {
+        return replica.peers().bestFollower(members::mayHaveAllRecords);
     }
 
     /** Whether this replica leads, and the bucket has lost records that the disks lack. */

@@ -251,6 +251,7 @@ public final class LeaderBalancer {
                     .filter(follower -> core.membership().voters().contains(follower.follower()) && isPresent(follower))
                     .filter(follower -> stops || !isOnDrainedNode(follower) && isCloseBehind(core, follower))
                     .max(Comparator.<FollowerStatus, Boolean>comparing(follower -> !isOnDrainedNode(follower))
+                            .thenComparing(follower -> canServeAtOnce(member, follower))
                             .thenComparingLong(follower -> Math.min(follower.matchIndex(), core.commitIndex()))
                             .thenComparing(follower -> -given.getOrDefault(MemberId.node(follower.follower()), 0))
                             .thenComparingLong(FollowerStatus::matchIndex))
@@ -259,6 +260,12 @@ public final class LeaderBalancer {
             best.ifPresent(follower -> given.merge(MemberId.node(follower), 1, Integer::sum));
             return best.isPresent();
         }
+    }
+
+    /** A leader with a damaged base refuses reads until it is mended, or has handed over in turn. */
+    private static boolean canServeAtOnce(Member member, FollowerStatus follower) {
+        return member.hasAllRecords().test(follower.follower())
+                && isCloseBehind(member.replica().core(), follower);
     }
 
     private boolean isOnDrainedNode(FollowerStatus follower) {

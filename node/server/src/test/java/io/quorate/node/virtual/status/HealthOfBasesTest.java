@@ -3,8 +3,11 @@ package io.quorate.node.virtual.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
@@ -15,12 +18,14 @@ import io.quorate.node.cluster.diagnosis.Health;
 import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.server.features.Plugins;
 import io.quorate.node.virtual.CompactedTopic;
 import io.quorate.node.virtual.InspectedCluster;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.raft.message.PreVoteRequest;
 import io.quorate.v1.CheckStopRequest;
 import io.quorate.v1.CheckStopResponse;
 import io.quorate.v1.ClusterStatus;
@@ -35,6 +40,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A replica whose base is not whole")
 class HealthOfBasesTest {
@@ -65,7 +71,7 @@ class HealthOfBasesTest {
                         file.equals("pack")
                                 ? manifest.packs().get(0).name()
                                 : manifest.file().name());
-        cluster.network().drop((from, message) -> message instanceof PeerMessage.BasePiece);
+        cluster.network().drop((from, message) -> isPiece(message));
 
         if (leads) {
             victim.disk().corrupt(path, 30_000, 0xff);
@@ -103,11 +109,7 @@ class HealthOfBasesTest {
     @Test
     @DisplayName("does not stand in for the last whole replica when that node is to stop")
     void lastWholeReplica() {
-        cluster.run(5_000);
-        CompactedTopic topic = new CompactedTopic(cluster, CompactedTopic.EAGER);
-        topic.overwrite(100, 1);
-        topic.awaitCompacted();
-        cluster.network().drop((from, message) -> message instanceof PeerMessage.BasePiece);
+        CompactedTopic topic = compactedWithoutRepairs();
 
         losePack(topic, cluster.node(2));
         assertEquals(List.of(), checkStop(1, false).getFindingsList());
@@ -127,9 +129,87 @@ class HealthOfBasesTest {
         assertTrue(checkStop(1, false).getCanStop());
     }
 
-    private void losePack(CompactedTopic topic, VirtualNode node) {
-        Path pack = topic.baseDirectory()
+    @ParameterizedTest(name = "node {0} stops, the damaged one leads {1} that, a repair is possible: {2}")
+    @CsvSource({"1, after, true", "1, after, false", "1, before, true", "1, before, false", "3, before, false"})
+    @DisplayName("lets a node stop while another replica is whole, because as a leader it is mended or hands over:")
+    void damagedLeader(int stopping, String when, boolean isRepairable) {
+        CompactedTopic topic = compactedWithoutRepairs();
+        VirtualNode damaged = cluster.node(2);
+        VirtualNode whole = cluster.node(4 - stopping);
+        List<StoredBatch> records = readAll(topic.leader()).entries;
+        if (when.equals("before")) {
+            makeLeader(topic, damaged);
+            damaged.disk().corrupt(packOf(topic, damaged), 30_000, 0xff);
+            readAll(damaged);
+            cluster.run(2 * VirtualCluster.HOUSEKEEPING_MILLIS);
+        } else {
+            losePack(topic, damaged);
+            makeLeader(topic, cluster.node(stopping));
+        }
+        assertEquals(List.of(), checkStop(stopping, false).getFindingsList());
+
+        cluster.network().drop((from, message) -> isPiece(message) || (from.equals(whole.id()) && isCampaign(message)));
+        cluster.node(stopping).kill();
+        assertEquals(damaged, topic.leader());
+        assertNotNull(readAll(damaged).refusal);
+        cluster.network().drop((from, message) -> !isRepairable && isPiece(message));
+
+        topic.await("a whole leader", () -> topic.base(topic.leader()).isWhole());
+        assertEquals(records, readAll(topic.leader()).entries);
+        topic.await("the repair, if it is possible", () -> topic.base(damaged).isWhole() == isRepairable);
+        topic.put("k1", "after");
+    }
+
+    @ParameterizedTest(name = "node {0}")
+    @ValueSource(ints = {2, 3})
+    @DisplayName("does not get the lead from a drained node while another replica is whole:")
+    void notTheSuccessor(int damaged) {
+        CompactedTopic topic = compactedWithoutRepairs();
+        losePack(topic, cluster.node(damaged));
+        makeLeader(topic, cluster.node(1));
+        cluster.run(2 * VirtualCluster.HOUSEKEEPING_MILLIS);
+
+        cluster.change(new ClusterChange.DrainNode(1, false)).value();
+
+        topic.await("another leader", () -> topic.leader() != cluster.node(1));
+        assertEquals(5 - damaged, topic.leader().id().value());
+    }
+
+    private CompactedTopic compactedWithoutRepairs() {
+        cluster.run(5_000);
+        CompactedTopic topic = new CompactedTopic(cluster, CompactedTopic.EAGER);
+        topic.overwrite(100, 1);
+        topic.awaitCompacted();
+        cluster.network().drop((from, message) -> isPiece(message));
+        return topic;
+    }
+
+    private static boolean isPiece(PeerMessage message) {
+        return message instanceof PeerMessage.BasePiece;
+    }
+
+    private static boolean isCampaign(PeerMessage message) {
+        return message instanceof PeerMessage.ForGroup raft && raft.message() instanceof PreVoteRequest;
+    }
+
+    private void makeLeader(CompactedTopic topic, VirtualNode node) {
+        VirtualNode leader = topic.leader();
+        GroupName name = new GroupName(topic.groupId, "table", 0);
+        leader.loop().execute(() -> leader.sources().node().partitions().handOver(name, node.id(), begun -> {}));
+        topic.await(node.id() + " to lead", () -> topic.leader() == node);
+    }
+
+    private VirtualCluster.Collected readAll(VirtualNode node) {
+        return cluster.read(node, CompactedTopic.TABLE, VirtualCluster.from(0));
+    }
+
+    private static Path packOf(CompactedTopic topic, VirtualNode node) {
+        return topic.baseDirectory()
                 .resolve(topic.base(node).manifest().packs().get(0).name());
+    }
+
+    private void losePack(CompactedTopic topic, VirtualNode node) {
+        Path pack = packOf(topic, node);
         node.kill();
         node.disk().lose(pack);
         inspected.restart(node);
