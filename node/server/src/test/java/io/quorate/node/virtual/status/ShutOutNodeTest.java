@@ -11,6 +11,8 @@ import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.report.ViewCodec;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.MergedViews;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
@@ -93,6 +95,30 @@ class ShutOutNodeTest {
 
         cluster.join(4);
         cluster.change(new ClusterChange.ReplaceNode(3, 4)).value();
+        cluster.poll("a healthy cluster", () -> seen.problems().isEmpty());
+    }
+
+    @Test
+    @DisplayName("gets no such advice while it is being replaced")
+    void beingReplaced() {
+        shutOut(Reason.DECLARED_GONE);
+        cluster.join(4);
+        // The new replica cannot catch up, so the replacement does not end.
+        cluster.network()
+                .drop((from, message) -> from.value() == 4
+                        && message instanceof PeerMessage.ForGroup raft
+                        && raft.groupId() != GroupName.METADATA.groupId());
+
+        cluster.change(new ClusterChange.ReplaceNode(3, 4)).value();
+        cluster.run(5_000);
+
+        String problems = seen.problems().toString();
+        assertTrue(
+                problems.contains("node 3 was declared gone, and its replicas are missing until its removal has"),
+                problems);
+        assertFalse(problems.matches(".*(node replace|node readmit|start node 3).*"), problems);
+
+        cluster.network().drop((from, message) -> false);
         cluster.poll("a healthy cluster", () -> seen.problems().isEmpty());
     }
 
