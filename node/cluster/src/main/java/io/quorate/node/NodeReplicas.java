@@ -105,7 +105,13 @@ final class NodeReplicas {
         ReplicaObserver guards = new BothObservers(
                 new MissingEntries(loop, this::nameOf, onEntriesMissing),
                 new GivenUpEntries(loop, groupId -> copyAnew(groupId, onRegistryGivenUp)));
-        newerCopies = new NewerCopies(member.warnings, this::nameOf);
+        newerCopies = new NewerCopies(
+                loop,
+                seams.filesExecutor(),
+                storage.givenUp,
+                storage.givenUpAtStart,
+                member.warnings,
+                groupId -> registry().nameOf(groupId));
         ReplicaObserver reports = new BothObservers(events.observer(), newerCopies);
         ReplicaObserver observer = new BothObservers(seams.observer(), new BothObservers(reports, guards));
 
@@ -395,7 +401,7 @@ final class NodeReplicas {
 
     /** Closes all logs, and then the flight recorder. */
     void close(Runnable onClosed) {
-        loop.run(
-                () -> local.stop(() -> metadata.stop(() -> storage.journalUpkeep.close(() -> events.close(onClosed)))));
+        Runnable afterLogs = () -> newerCopies.close(() -> storage.journalUpkeep.close(() -> events.close(onClosed)));
+        loop.run(() -> local.stop(() -> metadata.stop(afterLogs)));
     }
 }

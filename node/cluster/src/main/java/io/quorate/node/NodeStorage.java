@@ -10,12 +10,14 @@ import io.quorate.node.cluster.security.runtime.AccessHistory;
 import io.quorate.node.cluster.setup.NodeSettings;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
+import io.quorate.node.replication.disk.GivenUpMarks;
 import io.quorate.node.replication.disk.JournalUpkeep;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,8 @@ final class NodeStorage {
     final ClusterClock time;
     final FlightRecorder recorder;
     final boolean hasHadBreak;
+    final GivenUpMarks givenUp;
+    final List<GivenUpMarks.Mark> givenUpAtStart;
 
     /** Null once the registry's replica has it. Its recovered snapshot would otherwise stay in memory. */
     private @Nullable GroupLog registryLog;
@@ -54,7 +58,9 @@ final class NodeStorage {
                 settings.fileRoom());
         directories.startTermsAt(member.lives.own().generation());
         hasHadBreak = member.lives.own().generation() > 0;
+        givenUp = new GivenUpMarks(seams.disk(), directory.root());
         try {
+            givenUpAtStart = givenUp.list();
             earlier = EarlierLogs.find(seams.disk(), directory, directories);
             registryLog = directories.openGroup(GroupName.METADATA.groupId());
         } catch (StorageException unusable) {

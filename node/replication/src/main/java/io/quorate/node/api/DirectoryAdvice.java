@@ -143,19 +143,23 @@ public final class DirectoryAdvice {
     }
 
     /** For a node that has cut the logs of these partitions, or has set them aside. */
-    public static String newerCopiesGivenUp(List<String> partitions) {
+    public static String newerCopiesGivenUp(List<String> partitions, Path marks) {
         return "has given up the end of its copy of " + names(partitions)
                 + ", because the others have gone on without it after a restore, a recovery or an accepted loss, so"
-                + " acknowledged records may be lost: `quorate events` has the details; unless the log is in set-aside, only a backup has them, so keep"
-                + " that; this warning ends with a restart";
+                + " acknowledged records may be lost: `quorate events` has the details; unless the log is in set-aside,"
+                + " only a backup has them, so keep that" + endOfWarning(marks);
     }
 
     /** For a node that could not compare the logs of these partitions with those that took their place. */
-    public static String copiesReplaced(List<String> partitions) {
+    public static String copiesReplaced(List<String> partitions, Path marks) {
         return "has replaced its copy of " + names(partitions)
                 + " from before a restore, a recovery or an accepted loss, and could not compare it: if it was newer"
-                + " than the other copies, acknowledged records are lost and only a backup has them, so keep that; this warning ends"
-                + " with a restart";
+                + " than the other copies, acknowledged records are lost and only a backup has them, so keep that"
+                + endOfWarning(marks);
+    }
+
+    private static String endOfWarning(Path marks) {
+        return "; to end this warning, delete " + word(marks) + ", which has only empty files";
     }
 
     /** For logs that came to a node in a move that a restore has undone. */

@@ -3,80 +3,177 @@ package io.quorate.node.cluster.recovery;
 
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.NodeWarnings;
+import io.quorate.node.replication.disk.GivenUpMarks;
+import io.quorate.node.replication.disk.GivenUpMarks.Mark;
 import io.quorate.node.replication.group.BreakCut;
 import io.quorate.node.replication.group.Contradiction;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.RaftEvent;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Warns if a restore or a recovery has gone on from older copies of a partition than the one on this node. Event loop only. */
+/**
+ * Warns if a restore or a recovery has gone on from older copies of a partition than the one on this node. The warning of a
+ * copy that is gone lasts until an operator deletes its {@linkplain GivenUpMarks mark} or its topic. The cut does not wait for
+ * its mark, so a crash between the two loses the warning. Event loop only.
+ */
 public final class NewerCopies implements ReplicaObserver {
+    private static final Logger LOG = LoggerFactory.getLogger(NewerCopies.class);
+
     private static final String GIVEN_UP_WARNING = "newer copies, given up";
     private static final String REPLACED_WARNING = "newer copies, perhaps replaced";
     private static final String UNUSED_WARNING = "newer copies, unused";
 
+    private final GuardedLoop loop;
+    private final Executor executor;
+    private final GivenUpMarks files;
     private final NodeWarnings warnings;
-    private final LongFunction<String> names;
+    private final LongFunction<Optional<GroupName>> partitions;
+    private final Set<Mark> unsaved = new LinkedHashSet<>();
 
-    /** The partitions whose logs were cut or set aside since the start. */
-    private final Set<String> givenUp = new TreeSet<>();
+    /** The marks on the disk, when it was last listed. */
+    private List<Mark> saved;
 
-    /** The partitions whose logs were replaced since the start. Nothing tells whether those were newer. */
-    private final Set<String> replaced = new TreeSet<>();
+    private boolean isSaving;
 
-    /** @param names returns the readable name for a group id */
-    public NewerCopies(NodeWarnings warnings, LongFunction<String> names) {
+    /** Whether the last attempt has failed. A full disk gets one line in the log, and not one for each attempt. */
+    private boolean hasFailed;
+
+    private Runnable onClosed = () -> {};
+
+    /**
+     * @param saved the marks that the node had at its start
+     * @param partitions returns the partition with a group id; empty if the registry has none
+     */
+    public NewerCopies(
+            GuardedLoop loop,
+            Executor executor,
+            GivenUpMarks files,
+            List<Mark> saved,
+            NodeWarnings warnings,
+            LongFunction<Optional<GroupName>> partitions) {
+        this.loop = loop;
+        this.executor = executor;
+        this.files = files;
+        this.saved = saved;
         this.warnings = warnings;
-        this.names = names;
+        this.partitions = partitions;
     }
 
     @Override
     public void onCutAtBreak(long groupId, BreakCut cut) {
-        note(groupId, givenUp);
+        note(new Mark(groupId, true));
     }
 
     @Override
     public void onRaftEvent(long groupId, RaftEvent event) {
         if (event instanceof RaftEvent.HistoryContradicted found && new Contradiction(found).isAcrossBreak()) {
-            note(groupId, givenUp);
+            note(new Mark(groupId, true));
         }
     }
 
     @Override
     public void onReplacedAtBreak(long groupId) {
-        note(groupId, replaced);
+        note(new Mark(groupId, false));
     }
 
-    private void note(long groupId, Set<String> partitions) {
-        if (groupId != GroupName.METADATA.groupId()) {
-            partitions.add(names.apply(groupId));
+    private void note(Mark mark) {
+        if (mark.groupId() != GroupName.METADATA.groupId()) {
+            unsaved.add(mark);
+            saveAndList();
         }
     }
 
     /**
-     * Updates the warnings. Call it regularly: a warning for each cut would fill the log.
+     * Updates the warnings. Call it regularly, while the registry is current: a warning for each cut would fill the log.
      *
      * @param unused the groups whose logs came to this node in a move that the registry does not know
      */
     public void warn(List<Long> unused) {
-        if (!givenUp.isEmpty()) {
-            warnings.raise(GIVEN_UP_WARNING, DirectoryAdvice.newerCopiesGivenUp(List.copyOf(givenUp)));
+        update(GIVEN_UP_WARNING, marked(true), names -> DirectoryAdvice.newerCopiesGivenUp(names, files.directory()));
+        update(REPLACED_WARNING, marked(false), names -> DirectoryAdvice.copiesReplaced(names, files.directory()));
+        update(UNUSED_WARNING, unused.stream().map(this::nameWithId).toList(), DirectoryAdvice::newerCopiesUnused);
+        if (!saved.isEmpty() || !unsaved.isEmpty()) {
+            saveAndList();
         }
-        if (!replaced.isEmpty()) {
-            warnings.raise(REPLACED_WARNING, DirectoryAdvice.copiesReplaced(List.copyOf(replaced)));
-        }
-        if (unused.isEmpty()) {
-            warnings.clear(UNUSED_WARNING);
+    }
+
+    private void update(String subject, List<String> names, Function<List<String>, String> warning) {
+        if (names.isEmpty()) {
+            warnings.clear(subject);
         } else {
-            warnings.raise(
-                    UNUSED_WARNING,
-                    DirectoryAdvice.newerCopiesUnused(unused.stream()
-                            .map(groupId -> names.apply(groupId) + " (group " + groupId + ")")
-                            .toList()));
+            warnings.raise(subject, warning.apply(names));
+        }
+    }
+
+    private List<String> marked(boolean isCut) {
+        return Stream.concat(saved.stream(), unsaved.stream())
+                .filter(mark -> mark.isCut() == isCut)
+                .flatMap(mark -> partitions.apply(mark.groupId()).stream())
+                .map(GroupName::label)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private String nameWithId(long groupId) {
+        String id = "group " + groupId;
+        return partitions
+                .apply(groupId)
+                .map(name -> name.label() + " (" + id + ")")
+                .orElse(id);
+    }
+
+    private void saveAndList() {
+        if (isSaving) {
+            return;
+        }
+        isSaving = true;
+        List<Mark> fresh = List.copyOf(unsaved);
+        loop.offload(
+                executor,
+                () -> {
+                    files.add(fresh);
+                    return files.list();
+                },
+                found -> {
+                    isSaving = false;
+                    hasFailed = false;
+                    saved = found;
+                    fresh.forEach(unsaved::remove);
+                    if (unsaved.isEmpty()) {
+                        onClosed.run();
+                    } else {
+                        saveAndList();
+                    }
+                },
+                fault -> {
+                    if (!hasFailed) {
+                        LOG.warn("cannot note which copies were given up, will try again: {}", fault.getMessage());
+                    }
+                    isSaving = false;
+                    hasFailed = true;
+                    onClosed.run();
+                });
+    }
+
+    /** Makes a last attempt to save the marks. Call it once, when the replicas are closed and {@link #warn} is over. */
+    public void close(Runnable then) {
+        if (isSaving || !unsaved.isEmpty()) {
+            onClosed = then;
+            saveAndList();
+        } else {
+            then.run();
         }
     }
 }

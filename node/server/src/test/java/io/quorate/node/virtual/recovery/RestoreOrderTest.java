@@ -53,6 +53,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RestoreOrderTest {
     private static final TopicPartition T0 = new TopicPartition("t", 0);
     private static final String REPLACED = "has replaced its copy of t/0";
+    private static final String CUT = "has given up the end of its copy of t/0";
+    private static final Path GIVEN_UP = Path.of("/data/given-up");
     private static final Path SET_ASIDE = Path.of("/data/set-aside");
 
     private final VirtualCluster cluster = VirtualCluster.started(3);
@@ -63,12 +65,16 @@ class RestoreOrderTest {
         IntStream.range(0, count).forEach(number -> cluster.append(T0, VirtualCluster.plain(text + number)));
     }
 
+    private void stop(VirtualNode node) {
+        AtomicBoolean stopped = new AtomicBoolean();
+        node.stop(() -> stopped.set(true));
+        cluster.await(node.id() + " to stop", stopped::get);
+        node.kill();
+    }
+
     private void backUp(int node) {
         cluster.run(1_000);
-        AtomicBoolean stopped = new AtomicBoolean();
-        cluster.node(node).stop(() -> stopped.set(true));
-        cluster.await("node " + node + " to stop", stopped::get);
-        cluster.node(node).kill();
+        stop(cluster.node(node));
         backups.add(cluster.node(node).backup());
         cluster.node(node).start();
         cluster.awaitReady();
@@ -129,7 +135,7 @@ class RestoreOrderTest {
 
         assertFullReplica(3 + after);
         assertEquals(1, newest.disk().list(SET_ASIDE).size());
-        assertWarnsOf("has given up the end of its copy of t/0");
+        assertWarnsOf(CUT);
         assertWarnsOf("t/0 in group-1-1");
     }
 
@@ -153,7 +159,7 @@ class RestoreOrderTest {
                 cuts.stream().map(NodeEvent::facts).toList());
         String sentence = EventText.sentence(EventCodec.toProto(cuts.get(0), Optional.of(T0)));
         assertTrue(sentence.contains("has gone on without: this copy had 4 records from offset 3 on"), sentence);
-        assertWarnsOf("has given up the end of its copy of t/0");
+        assertWarnsOf(CUT);
     }
 
     @Test
@@ -214,6 +220,87 @@ class RestoreOrderTest {
         cluster.await("node 3 to catch up", () -> hasApplied(newest, 28));
         cluster.run(VirtualCluster.HOUSEKEEPING_MILLIS);
         assertFalse(newest.api().view().warnings().toString().contains("t/0"));
+    }
+
+    @ParameterizedTest(name = "a snapshot has replaced it: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("warns also after a power failure, until the operator deletes the directory that the warning names:")
+    void warningLasts(boolean isReplaced) {
+        cluster.topic("t");
+        restoreOlderFirst(() -> append("newer", 4));
+        if (isReplaced) {
+            trimBehindNewest();
+        } else {
+            append("after", 24);
+        }
+        newest.start();
+        cluster.await("node 3 to have the new history", () -> hasApplied(newest, 27));
+        cluster.run(100);
+
+        newest.crash();
+        startNewest();
+
+        assertWarnsOf(isReplaced ? REPLACED : CUT);
+        assertWarnsOf("delete /data/given-up");
+
+        newest.disk().list(GIVEN_UP).forEach(file -> newest.disk().lose(GIVEN_UP.resolve(file)));
+        assertNoWarning();
+        newest.kill();
+        startNewest();
+        assertNoWarning();
+    }
+
+    @ParameterizedTest(name = "the node stops as soon as there is room: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("warns although its disk has no room to note the cut, and notes it later:")
+    void warningOnFullDisk(boolean stops) {
+        cutNewest(() -> newest.disk().injectNoSpace(SimulatedDisk.Operation.CREATE, path -> path.startsWith(GIVEN_UP)));
+        assertWarnsOf(CUT);
+        assertEquals(List.of(), newest.disk().list(GIVEN_UP));
+
+        newest.disk().heal();
+        if (stops) {
+            stop(newest);
+        } else {
+            cluster.run(2 * VirtualCluster.HOUSEKEEPING_MILLIS);
+            newest.crash();
+        }
+        startNewest();
+
+        assertWarnsOf(CUT);
+    }
+
+    @Test
+    @DisplayName("ends its warning when the topic is deleted, also if another topic gets the name")
+    void warningEndsWithTopic() {
+        cutNewest(() -> {});
+        assertWarnsOf(CUT);
+
+        cluster.delete("t").value();
+        cluster.topic("t");
+
+        assertNoWarning();
+    }
+
+    private void cutNewest(Runnable afterStart) {
+        cluster.topic("t");
+        restoreOlderFirst(() -> append("newer", 4));
+        append("after", 5);
+        newest.start();
+        afterStart.run();
+        cluster.await("node 3 to have the new history", () -> hasApplied(newest, 8));
+    }
+
+    private void startNewest() {
+        newest.start();
+        cluster.awaitReady();
+        cluster.run(3_000);
+    }
+
+    private void assertNoWarning() {
+        cluster.run(3 * VirtualCluster.HOUSEKEEPING_MILLIS);
+        String warnings = newest.api().view().warnings().toString();
+        assertFalse(warnings.contains("its copy of"), warnings);
     }
 
     private void rotRecord(long offset) {
