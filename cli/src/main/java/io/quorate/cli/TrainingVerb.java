@@ -148,7 +148,9 @@ final class TrainingVerb extends Verb {
         CliContext context = new CliContext(silent, environment, directory);
         for (String command : commands) {
             int exitCode = Main.run(context, command.split(" ", -1));
-            if (exitCode != ExitCode.OK && exitCode != ExitCode.NOT_FOUND) {
+            // On a busy machine, the status may find an election or a slow node.
+            boolean isStatus = exitCode == ExitCode.UNHEALTHY && command.equals("cluster status");
+            if (exitCode != ExitCode.OK && exitCode != ExitCode.NOT_FOUND && !isStatus) {
                 throw CliException.failed("TRAINING", "quorate " + command + " ended with " + exitCode, "");
             }
         }
