@@ -55,7 +55,8 @@ class AppendMemoryTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx48m",
                         "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
+                        // The optimising compiler pays off for the loops over all characters.
+                        "-XX:TieredStopAtLevel=" + (rows > USUAL_ROWS ? 4 : 1),
                         "-XX:+ExitOnOutOfMemoryError",
                         "-Djava.io.tmpdir=" + directory,
                         "-cp",
