@@ -19,6 +19,7 @@ import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.TopicOptions;
 import io.quorate.client.grpc.DirectChannels;
+import io.quorate.manual.ReadersCommand;
 import io.quorate.node.feature.Feature;
 import io.quorate.v1.ClusterStatus;
 import io.quorate.v1.GetStatusRequest;
@@ -32,6 +33,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,6 +42,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,14 +83,36 @@ class UpgradeLiveTest {
 
     private static final Duration BENCH_LIMIT = Duration.ofMinutes(2);
 
+    /** The short verbs of a release share one JVM. */
+    private static final Map<ReleasedBuild, ReadersCommand> COMMANDS = new EnumMap<>(ReleasedBuild.class);
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
+
+    @TempDir
+    private static Path commandsDirectory;
 
     private final List<String> latest = QuorateProcess.usualLauncher();
 
     private List<String> released;
+    private List<String> releasedVerbs;
     private LiveCluster cluster;
     private QuorateClient client;
+
+    @AfterAll
+    static void closeCommands() {
+        COMMANDS.values().forEach(ReadersCommand::close);
+        COMMANDS.clear();
+    }
+
+    private void use(ReleasedBuild release) throws IOException {
+        if (!COMMANDS.containsKey(release)) {
+            Path own = Files.createDirectory(commandsDirectory.resolve(release.toString()));
+            COMMANDS.put(release, new ReadersCommand(own, release.directory().resolve("bin/quorate")));
+        }
+        released = release.launcher();
+        releasedVerbs = List.of(COMMANDS.get(release).script().toString());
+    }
 
     private String run(List<String> with, String... verb) {
         QuorateProcess.Outcome outcome = outcomeOf(with, verb);
@@ -228,9 +253,9 @@ class UpgradeLiveTest {
 
     /** Stores an offset of a consumer group, a user and a rule, with the released command. */
     private void fillGroupsAndUsers() {
-        run(released, "group", "reset", "readers", "history/1@1200");
-        run(released, "user", "add", "ann", "--no-password");
-        run(released, "acl", "add", "ann", "--allow", "read", "--topic", "history");
+        run(releasedVerbs, "group", "reset", "readers", "history/1@1200");
+        run(releasedVerbs, "user", "add", "ann", "--no-password");
+        run(releasedVerbs, "acl", "add", "ann", "--allow", "read", "--topic", "history");
     }
 
     private List<Object> groupsAndUsers() {
@@ -244,7 +269,7 @@ class UpgradeLiveTest {
     @EnumSource(ReleasedBuild.class)
     @DisplayName("whose nodes were all killed opens whole with this build, and so does its archive")
     void killed(ReleasedBuild release) throws Exception {
-        released = release.launcher();
+        use(release);
         boolean hasGroupsAndUsers = release.knows(Feature.SECURITY);
         boolean hasArchive = release.knows(Feature.ARCHIVE);
         try (LiveCluster started = LiveCluster.start(directory, 3, settingsOf(release), released);
@@ -323,7 +348,7 @@ class UpgradeLiveTest {
 
     private void assertForkHas(Map<String, List<String>> records, List<Object> groupsAndUsers) throws IOException {
         Map<String, String> settings = Map.of("QUORATE_CLUSTER_ID", FORK, "QUORATE_ARCHIVE_URL", archive());
-        try (LiveCluster fork = LiveCluster.start(directory.resolve(FORK), 1, settings, latest);
+        try (LiveCluster fork = LiveCluster.startInThisJvm(directory.resolve(FORK), 1, settings);
                 QuorateClient connected = fork.connect()) {
             cluster = fork;
             client = connected;
@@ -343,7 +368,7 @@ class UpgradeLiveTest {
     @DisplayName(
             "keeps every record of a topic with the policy compact after the upgrade, until compaction is switched on")
     void compactPolicy() throws Exception {
-        released = ReleasedBuild.THIRD.launcher();
+        use(ReleasedBuild.THIRD);
         try (LiveCluster started = LiveCluster.start(directory, 1, SMALL_SEGMENTS, released);
                 QuorateClient connected = started.connect()) {
             cluster = started;
@@ -352,7 +377,7 @@ class UpgradeLiveTest {
             createEager("compact-delete", Map.of("cleanup.policy", "compact,delete"));
 
             cluster.node(1).process().kill();
-            cluster.node(1).start(latest);
+            cluster.node(1).startInThisJvm();
             awaitLatestLevel(LiveCluster.START_LIMIT);
             // Once this later topic is compacted, the node has had its chance with the others.
             createEager("witness", Map.of("cleanup.policy", "compact", "compaction", "on"));
@@ -360,7 +385,7 @@ class UpgradeLiveTest {
 
             String status = run(latest, "cluster", "status");
             for (String topic : List.of("compact", "compact-delete")) {
-                assertEquals("1\n2\n", run(released, "read", topic));
+                assertEquals("1\n2\n", run(releasedVerbs, "read", topic));
                 assertTrue(status.contains("topic alter " + topic + " --set compaction=on"), status);
             }
             run(latest, "topic", "alter", "compact", "--set", "compaction=on");
@@ -402,7 +427,7 @@ class UpgradeLiveTest {
     @EnumSource(ReleasedBuild.class)
     @DisplayName("is upgraded node by node under load, also after a step back, and keeps all it has acknowledged")
     void upgrade(ReleasedBuild release) throws Exception {
-        released = release.launcher();
+        use(release);
         boolean isFirst = release == ReleasedBuild.FIRST;
         boolean levelRises = release.featureLevel() < Feature.HIGHEST_LEVEL;
         try (LiveCluster started = LiveCluster.start(directory, 3, settings(), released);
@@ -437,7 +462,7 @@ class UpgradeLiveTest {
                 String waiting = "feature level " + release.featureLevel() + " of " + Feature.HIGHEST_LEVEL
                         + "; waits for node 3 to run the latest release";
                 assertTrue(halfWay.contains(levelRises ? waiting : AT_LATEST_LEVEL), halfWay);
-                run(released, "topic", "create", "half-way", "--partitions", "3", "--replicas", "3");
+                run(releasedVerbs, "topic", "create", "half-way", "--partitions", "3", "--replicas", "3");
 
                 restart(cluster.node(3), latest, load);
 
@@ -446,7 +471,7 @@ class UpgradeLiveTest {
                 load.verify(0);
             }
             assertEquals(before, contents());
-            useAs(released, "by-released-client");
+            useAs(releasedVerbs, "by-released-client");
             bothClientsReadBothVersions(versions);
             assertEquals(0, bench.awaitExit(BENCH_LIMIT), () -> readBench() + cluster.logs());
             LOG.info("the released client meanwhile: {}", readBench());
@@ -504,10 +529,10 @@ class UpgradeLiveTest {
         versions.assertWrongOffsetIsRefused("OFFSET_CONFLICT");
 
         versions.assertIsPrinted(run(latest, "read", MixedVersionsTopic.NAME));
-        versions.assertIsPrinted(run(released, "read", MixedVersionsTopic.NAME));
+        versions.assertIsPrinted(run(releasedVerbs, "read", MixedVersionsTopic.NAME));
         assertEquals(
                 versions.valueAt(2_000) + "\n",
-                run(released, "read", MixedVersionsTopic.NAME + "/0@2000", "--limit", "1"));
+                run(releasedVerbs, "read", MixedVersionsTopic.NAME + "/0@2000", "--limit", "1"));
     }
 
     private void findBothVersions(LiveCluster.Node node, MixedVersionsTopic versions) {
@@ -537,7 +562,7 @@ class UpgradeLiveTest {
 
         String data = node.data().toString();
         assertEquals(0, cluster.quorate("log", "settle", data).exitCode());
-        assertEquals(0, cluster.quorate(released, "log", "verify", data).exitCode());
+        assertEquals(0, cluster.quorate(releasedVerbs, "log", "verify", data).exitCode());
     }
 
     private void comesBackTooOld(LiveCluster.Node node, ReleasedBuild release) {

@@ -27,6 +27,7 @@ public final class ReadersCommand implements AutoCloseable {
             #!/usr/bin/env bash
             set -eu
             case " $* " in
+              " server "*" --check "*) own=${GUIDE_OWN_JVMS:-@always} ;;
               " dev "* | " server "* | " bench "* | " tail "* | " queue work "* | *" --follow "*) own=true ;;
               *) own=${GUIDE_OWN_JVMS:-@always} ;;
             esac
@@ -51,7 +52,11 @@ public final class ReadersCommand implements AutoCloseable {
 
     /** @param directory where the shell runs. The script is put into its {@code bin} */
     public ReadersCommand(Path directory) throws IOException {
-        Path launcher = ShippedLauncher.in(directory);
+        this(directory, ShippedLauncher.in(directory));
+    }
+
+    /** Runs the verbs of the distribution that has this launcher. {@link SharedJvm} calls only what all releases have. */
+    public ReadersCommand(Path directory, Path launcher) throws IOException {
         Path calls = Files.createDirectory(directory.resolve("calls"));
         Path requests = calls.resolve("requests");
         home = launcher.getParent().getParent();
