@@ -38,7 +38,7 @@ class ForkLiveTest {
     @DisplayName("has the source's records, and then each goes on by itself in the same archive")
     void fork() throws IOException {
         Path archive = Files.createDirectory(directory.resolve("archive"));
-        try (LoneNode source = node("source", archive).start().awaitReady();
+        try (LoneNode source = node("source", archive).startInThisJvm();
                 LoneNode fork = node("fork", archive)) {
             source.succeeds("topic", "create", "orders", "--partitions", "1");
             append(source, "both\n");
@@ -48,7 +48,7 @@ class ForkLiveTest {
             Outcome restored =
                     fork.quorateBeside("archive", "restore", url, fork.get("data.dir"), "--cluster-id", "fork");
             assertEquals(0, restored.exitCode(), restored::toString);
-            fork.start().awaitReady();
+            fork.startInThisJvm();
             append(fork, "fork\n");
             append(source, "source\n");
 

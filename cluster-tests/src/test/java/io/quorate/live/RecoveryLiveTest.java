@@ -12,6 +12,8 @@ import io.quorate.client.ReadConsistency;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.manual.CodeBlock;
+import io.quorate.manual.ReadersCommand;
+import io.quorate.testkit.NodeInThisJvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -19,8 +21,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,19 +35,31 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-@DisplayName("A secured cluster of processes that loses two disks of three")
+@DisplayName("A secured cluster that loses two disks of three")
 @EnabledOnOs(OS.LINUX)
 @Tag("scenarios")
 @Timeout(300)
 class RecoveryLiveTest {
     private static final Path GUIDE = Path.of("..", "docs", "guides", "troubleshooting.md");
 
-    private final List<String> launcher = QuorateProcess.usualLauncher();
+    private final Map<Integer, NodeInThisJvm> nodes = new TreeMap<>();
 
     @TempDir
     Path directory;
 
+    private ReadersCommand command;
     private SecuredCluster cluster;
+
+    @BeforeEach
+    void installCommand() throws IOException {
+        command = new ReadersCommand(directory);
+    }
+
+    @AfterEach
+    void stop() {
+        command.close();
+        nodes.values().forEach(NodeInThisJvm::kill);
+    }
 
     @Test
     @DisplayName("is recovered by the commands of the guide, stops an old node, and gets three replicas again")
@@ -53,10 +71,14 @@ class RecoveryLiveTest {
         assertEquals(4, steps.size());
         try (SecuredCluster started = new SecuredCluster(directory, false)) {
             cluster = started;
-            QuorateClient admin = cluster.start(launcher);
+            cluster.run("deploy/secure");
+            for (int node = 1; node <= 3; node++) {
+                start(node);
+            }
+            QuorateClient admin = cluster.awaitNodes();
             admin.admin().createTopic("orders", 1, 3);
             // Without node 3, each acknowledgement needs node 1. The later ones tell it that the first is committed.
-            cluster.process(3).kill();
+            nodes.get(3).kill();
             try (Producer producer = admin.producer("orders", ProducerConfig.DEFAULT)) {
                 producer.send(LogRecord.of(new byte[1])).join();
                 IntStream.range(1, 100)
@@ -64,23 +86,22 @@ class RecoveryLiveTest {
                         .toList()
                         .forEach(CompletableFuture::join);
             }
-            cluster.process(2).kill();
-            cluster.process(1).terminate();
-            cluster.process(1).awaitExit(LiveCluster.START_LIMIT);
+            nodes.get(2).kill();
+            nodes.get(1).stop();
 
             run(steps.get(0));
             String plan = run(steps.get(1));
             assertTrue(plan.matches("(?s).*orders/0: may lack records from offset [1-9].*"), plan);
             assertTrue(plan.contains("revoked rights"), plan);
             run(steps.get(2));
-            cluster.startAgain(launcher, 1);
-            cluster.startAgain(launcher, 2);
+            start(1);
+            start(2);
             awaitInLog(2, "node 2 serves nothing: node 1 says that the cluster was recovered");
 
-            cluster.process(2).kill();
+            nodes.get(2).kill();
             for (int node : List.of(2, 3)) {
                 Files.move(LiveCluster.dataOf(directory, node), directory.resolve("old-" + node));
-                cluster.startAgain(launcher, node);
+                start(node);
             }
             awaitInLog(2, "node 2 has lost its disk");
             awaitInLog(3, "node 3 has lost its disk");
@@ -92,6 +113,10 @@ class RecoveryLiveTest {
                             .allMatch(partition -> partition.joining().isEmpty()));
             awaitRecordsOn(admin, 3);
         }
+    }
+
+    private void start(int node) throws IOException {
+        nodes.put(node, new NodeInThisJvm(cluster.settingsOf(node), cluster.logOf(node)));
     }
 
     private static void awaitRecordsOn(QuorateClient client, int node) {

@@ -51,7 +51,10 @@ final class SecuredCluster implements AutoCloseable {
         this.directory = directory;
         Files.createDirectories(directory.resolve("bin"));
         Files.createDirectories(directory.resolve("deploy"));
-        Files.createSymbolicLink(directory.resolve("bin/quorate"), ShippedLauncher.in(directory));
+        // A test may have brought a cheaper command.
+        if (Files.notExists(directory.resolve("bin/quorate"))) {
+            Files.createSymbolicLink(directory.resolve("bin/quorate"), ShippedLauncher.in(directory));
+        }
         Files.copy(ROOT.resolve("README.md"), directory.resolve("README.md"));
         for (String file : List.of("deploy/secure", COMPOSE_FILE)) {
             Path copy = Files.copy(ROOT.resolve(file), directory.resolve(file));
@@ -88,9 +91,14 @@ final class SecuredCluster implements AutoCloseable {
                     + compose("up -d --build"));
         } else {
             for (int node = 1; node <= 3; node++) {
-                nodes.add(launch(launcher, node));
+                nodes.add(QuorateProcess.start(launcher, settingsOf(node), logOf(node), logOf(node), "server"));
             }
         }
+        return awaitNodes();
+    }
+
+    /** Waits until all nodes are up, and returns a client of the administrator. */
+    QuorateClient awaitNodes() {
         QuorateClient admin = connect(Credentials.passwordFile("admin", secret("admin.password")));
         Await.until(
                 "all nodes are up",
@@ -102,25 +110,13 @@ final class SecuredCluster implements AutoCloseable {
         return admin;
     }
 
-    private QuorateProcess launch(List<String> launcher, int node) throws IOException {
-        return QuorateProcess.start(launcher, settingsOf(node), logOf(node), logOf(node), "server");
-    }
-
-    /** Only without containers, like {@link #process} and {@link #startAgain}. */
+    /** Only without containers. */
     Path logOf(int node) {
         return directory.resolve("node-" + node + ".log");
     }
 
-    QuorateProcess process(int node) {
-        return nodes.get(node - 1);
-    }
-
-    void startAgain(List<String> launcher, int node) throws IOException {
-        nodes.set(node - 1, launch(launcher, node));
-    }
-
     /** Only addresses and paths differ from those in a container. */
-    private Map<String, String> settingsOf(int node) throws IOException {
+    Map<String, String> settingsOf(int node) throws IOException {
         String[] sections = Files.readString(directory.resolve(COMPOSE_FILE)).split("(?m)^  n\\d:$", -1);
         Map<String, String> settings = new TreeMap<>();
         SETTING.matcher(sections[0] + sections[node])

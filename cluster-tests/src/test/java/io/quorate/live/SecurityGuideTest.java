@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.quorate.manual.CodeBlock;
 import io.quorate.manual.ReadersCommand;
+import io.quorate.testkit.NodeInThisJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -26,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the blocks of the guides that need a secured cluster of three machines. A directory stands for each machine, a free port on
- * loopback for each address, and the test for systemd.
+ * loopback for each address, and the test for systemd. The nodes run in this JVM.
  */
 @DisplayName("A cluster that is secured as the guide says")
 @EnabledOnOs(OS.LINUX)
@@ -47,7 +49,7 @@ class SecurityGuideTest {
     private static final int DENIED = 7;
 
     private final List<Integer> ports = LiveCluster.freePorts(2 * NODES.size());
-    private final Map<Integer, QuorateProcess> nodes = new TreeMap<>();
+    private final Map<Integer, NodeInThisJvm> nodes = new TreeMap<>();
 
     @TempDir
     Path directory;
@@ -62,7 +64,7 @@ class SecurityGuideTest {
     @AfterEach
     void stop() {
         command.close();
-        nodes.values().forEach(QuorateProcess::kill);
+        nodes.values().forEach(NodeInThisJvm::kill);
     }
 
     @Test
@@ -120,15 +122,7 @@ class SecurityGuideTest {
                 Integer.toString(100 * Await.PATIENCE),
                 "QUORATE_RAFT_ELECTION_TIMEOUT_TICKS",
                 "20");
-        nodes.put(
-                node,
-                QuorateProcess.start(
-                        settings,
-                        log,
-                        log,
-                        "server",
-                        "--config",
-                        configurationOf(node).toString()));
+        nodes.put(node, new NodeInThisJvm(Optional.of(configurationOf(node)), settings, log));
     }
 
     private static List<String> blocks(String page, String need) {

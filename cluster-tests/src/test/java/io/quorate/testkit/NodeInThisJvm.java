@@ -33,7 +33,11 @@ public final class NodeInThisJvm {
 
     /** The log gets the lines of the threads that have this node's id. So only one such cluster may run at a time. */
     public NodeInThisJvm(Map<String, String> environment, Path logFile) {
-        NodeConfig config = NodeConfigLoader.load(Optional.empty(), environment, List.of());
+        this(Optional.empty(), environment, logFile);
+    }
+
+    public NodeInThisJvm(Optional<Path> configFile, Map<String, String> environment, Path logFile) {
+        NodeConfig config = NodeConfigLoader.load(configFile, environment, List.of());
         log = openLog("quorate-" + config.nodeId() + "-", logFile);
         try {
             run = new NodeRun(ServerOptions.of(config, failure -> hasFailed = true));
