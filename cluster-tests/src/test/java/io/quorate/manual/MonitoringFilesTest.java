@@ -11,7 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.gson.Gson;
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import io.quorate.kafka.clients.Programs;
 import java.io.IOException;
 import java.net.URI;
@@ -75,13 +77,30 @@ class MonitoringFilesTest {
         });
     }
 
+    /** Each case gets only the alerts that it names, because promtool evaluates every rule for every minute of a case. */
     @Test
     @Tag("monitoring")
-    @DisplayName("have alerts that pass these cases in promtool")
-    void promtool() throws Exception {
-        Ran ran = run(List.of("promtool", "test", "rules", CASES.toString()));
+    @DisplayName("have alerts that promtool accepts, and that pass these cases in it")
+    void promtool(@TempDir Path directory) throws Exception {
+        List<JsonElement> alerts = items(read(ALERTS), "rules");
+        JsonObject cases = read(CASES).getAsJsonObject();
+        List<String> command = new ArrayList<>(List.of("promtool", "test", "rules"));
+        for (JsonElement one : items(cases, "tests")) {
+            List<JsonElement> named = alerts.stream()
+                    .filter(alert -> one.toString().contains(text(alert, "alert")))
+                    .toList();
+            Path folder = Files.createTempDirectory(directory, text(named.get(0), "alert"));
+            Files.writeString(folder.resolve(ALERTS.getFileName()), "groups: [{name: quorate, rules: " + named + "}]");
+            cases.add("tests", new Gson().toJsonTree(List.of(one)));
+            command.add(Files.writeString(folder.resolve(CASES.getFileName()), cases.toString())
+                    .toString());
+        }
 
-        assertEquals(0, ran.exitCode(), ran.output());
+        Ran checked = run(List.of("promtool", "check", "rules", ALERTS.toString()));
+        Ran tested = run(command);
+
+        assertEquals(0, checked.exitCode(), checked.output());
+        assertEquals(0, tested.exitCode(), tested.output());
     }
 
     @Test
