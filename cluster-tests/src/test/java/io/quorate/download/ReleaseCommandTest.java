@@ -116,6 +116,12 @@ class ReleaseCommandTest {
                 directory + "/clone/out", releaseWith(duringChecks, "1.2.3 out").succeeded());
 
         inClone("cd out && sha256sum -c SHA256SUMS").succeeded();
+        inClone("""
+                tar -xzf out/quorate-maven-1.2.3.tar.gz -C .. && cd ../quorate-maven/io/quorate/quorate-client/1.2.3
+                for file in *.{jar,pom}; do
+                  sha1sum -c <<<"$(<$file.sha1)  $file" && sha256sum -c <<<"$(<$file.sha256)  $file" || exit
+                done
+                """).succeeded();
         List<String> checks = takeChecks();
         assertLinesMatch(
                 List.of(
@@ -169,11 +175,13 @@ class ReleaseCommandTest {
                 #!/usr/bin/env bash
                 set -e
                 if [[ $* = *-DskipTests* ]]; then
-                  for module in */ node/*/; do
-                    mkdir ${module}target
+                  modules=(*/ node/*/)
+                  mkdir "${modules[@]/%/target}"
+                  for module in "${modules[@]}"; do
                     name=${module%server/}
-                    touch ${module}target/quorate-${name//[^a-z0-9]/-}1.2.3{,-sources,-javadoc}.jar
+                    jars+=(${module}target/quorate-${name//[^a-z0-9]/-}1.2.3{,-sources,-javadoc}.jar)
                   done
+                  touch "${jars[@]}"
                   mkdir -p quorate-1.2.3/lib
                   (cd quorate-1.2.3/lib && touch a.jar ../quorate.cdx.json && sha256sum a.jar >../libraries.sha256)
                   exec tar -czf cli/target/quorate-1.2.3.tar.gz quorate-1.2.3
