@@ -143,9 +143,8 @@ class SingleSignOnTest {
         own.own().write(authority, directory.resolve("ca.key"));
         Path password = Files.writeString(directory.resolve("admin"), "admin:the-admin-password");
         String peers = "1@" + LoneNode.freeAddress() + ",2@" + LoneNode.freeAddress();
-        Path launcher = ShippedLauncher.in(directory);
         for (int id = 1; id <= 2; id++) {
-            LoneNode node = new LoneNode(launcher, Files.createDirectory(directory.resolve("node-" + id)));
+            LoneNode node = new LoneNode(Path.of("unused"), Files.createDirectory(directory.resolve("node-" + id)));
             own.issueNode(id, List.of("127.0.0.1")).write(node.file("crt"), node.file("key"));
             node.set("cluster.id", "shop-log").set("cluster.nodes", peers).set("node.id", id);
             node.set("tls.ca_file", authority)
@@ -153,12 +152,13 @@ class SingleSignOnTest {
                     .set("tls.key_file", node.file("key"));
             node.set("http.listen", LoneNode.freeAddress()).set("kafka.listen", LoneNode.freeAddress());
             node.set("auth.admin_file", password).set("raft.tick_ms", 50 * Await.PATIENCE);
-            NODES.add(node.set("auth.issuer_origins", keycloak.origin() + ";ca_file=" + keycloak.authority)
-                    .start());
+            NODES.add(node.set("auth.issuer_origins", keycloak.origin() + ";ca_file=" + keycloak.authority));
         }
-        for (LoneNode node : NODES) {
-            node.awaitReady();
-        }
+        // A node gets ready only if the other one runs.
+        CompletableFuture<?> first =
+                CompletableFuture.runAsync(NODES.get(0)::startInThisJvm, task -> new Thread(task).start());
+        NODES.get(1).startInThisJvm();
+        first.join();
         admin = new Person("QUORATE_USER", "admin", "QUORATE_PASSWORD", "the-admin-password");
         admin.succeeds("topic create shop.orders --replicas 1");
         keycloak.awaitStart();
