@@ -1,7 +1,8 @@
 // Gives each test a page, and holds every page to the rules that apply to all screens.
 import assert from 'node:assert/strict';
+import {createHash, X509Certificate} from 'node:crypto';
+import {readFileSync} from 'node:fs';
 import {after, it} from 'node:test';
-import axe from 'axe-core';
 import {launchBrowser} from '../../tools/browser.js';
 import {PATIENCE} from './fixtures.js';
 
@@ -12,36 +13,52 @@ const PHONE = {width: 360, height: 740};
 const RULES = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
 /** The themes differ only in their colours. */
 const RULES_BY_THEME = {dark: ['color-contrast', 'link-in-text-block'], light: RULES};
+const AXE = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
 
-// Without these options, each load of the console starts a process, which compiles all scripts anew.
-const browser = await launchBrowser('--disable-site-isolation-trials', '--renderer-process-limit=1');
-after(() => browser.close());
-
-// The authority of a dev cluster is new at each start, and Chromium takes authorities only from the user's own database.
-const profile = await browser.newContext({reducedMotion: 'reduce', ignoreHTTPSErrors: true});
-profile.setDefaultTimeout(PATIENCE_MS);
-// A new window costs more than most tests, so they share one.
-const tab = await profile.newPage();
+let browser;
+let profile;
+/** A new window costs more than most tests, so they share one. */
+let tab;
 const breaches = [];
 let ownOrigin;
 
-tab.on('request', request => {
-  const {origin} = new URL(request.url());
-  ownOrigin ??= origin;
-  if (origin !== ownOrigin) {
-    breaches.push(`request to ${origin}`);
-  }
-});
-tab.on('dialog', dialog => {
-  breaches.push(`${dialog.type()} with ${dialog.message()}`);
-  void dialog.dismiss();
-});
-tab.on('pageerror', error => breaches.push(error.stack));
-// The shell catches the error of a screen, and logs it. Chromium's own messages, as of a refused call, have no arguments.
-tab.on('console', message => message.type() === 'error' && message.args().length > 0 && breaches.push(message.text()));
-await tab.addInitScript(() => addEventListener('securitypolicyviolation', event => console.error(`violation of ${event.effectiveDirective}`)));
-// Playwright checks a click's target only when the mouse goes down. Arriving data may move the target before it goes up again.
-await profile.addInitScript(() => document.addEventListener('pointerdown', ({target, pointerId}) => target.closest('a, button')?.setPointerCapture(pointerId)));
+after(() => browser?.close());
+
+/** Each file of tests calls this once. The browser trusts the key of the certificate, which is in PEM. */
+export async function openBrowser(certificate) {
+  // Without these options, each load of the console starts a process, which compiles all scripts anew.
+  browser = await launchBrowser('--disable-site-isolation-trials', '--renderer-process-limit=1', ...(certificate ? [trusting(certificate)] : []));
+  profile = await browser.newContext({reducedMotion: 'reduce'});
+  profile.setDefaultTimeout(PATIENCE_MS);
+  tab = await profile.newPage();
+  await noteBreaches();
+  // Playwright checks a click's target only when the mouse goes down. Arriving data may move the target before it goes up again.
+  await profile.addInitScript(() => document.addEventListener('pointerdown', ({target, pointerId}) => target.closest('a, button')?.setPointerCapture(pointerId)));
+}
+
+/** Chromium takes authorities only from the user's own database. If it ignored all errors of certificates, it would cache no file. */
+function trusting(certificate) {
+  const key = new X509Certificate(certificate).publicKey.export({type: 'spki', format: 'der'});
+  return `--ignore-certificate-errors-spki-list=${createHash('sha256').update(key).digest('base64')}`;
+}
+
+async function noteBreaches() {
+  tab.on('request', request => {
+    const {origin} = new URL(request.url());
+    ownOrigin ??= origin;
+    if (origin !== ownOrigin) {
+      breaches.push(`request to ${origin}`);
+    }
+  });
+  tab.on('dialog', dialog => {
+    breaches.push(`${dialog.type()} with ${dialog.message()}`);
+    void dialog.dismiss();
+  });
+  tab.on('pageerror', error => breaches.push(error.stack));
+  // The shell catches the error of a screen, and logs it. Chromium's own messages, as of a refused call, have no arguments.
+  tab.on('console', message => message.type() === 'error' && message.args().length > 0 && breaches.push(message.text()));
+  await tab.addInitScript(() => addEventListener('securitypolicyviolation', event => console.error(`violation of ${event.effectiveDirective}`)));
+}
 
 let previousPassed = false;
 
@@ -110,7 +127,7 @@ export const valueOf = (place, name) => place.getByRole('term').filter({hasText:
 export async function barriers(page) {
   await loaded(page);
   if (!await page.evaluate(() => 'axe' in window)) {
-    await page.evaluate(axe.source);
+    await page.evaluate(AXE);
   }
   const found = [];
   for (const viewport of [PHONE, WIDE]) {

@@ -10,7 +10,7 @@ export const PATIENCE = Number(process.env.LIVE_PATIENCE ?? 1);
 /**
  * The nodes leave the processors to the browser: they live too briefly to gain from Java's second compiler, and have long ticks.
  * The other options spare them full collections and page faults.
- * Beside two browsers, a batch of 16 MiB can hold up heartbeats for longer than the default election timeout.
+ * Two browsers can hold up heartbeats for longer than the default election timeout.
  */
 export const QUICK_START = ['--jvm=-XX:TieredStopAtLevel=1', '--jvm=-XX:MetaspaceSize=128m', '--jvm=-XX:+UseTransparentHugePages', ...[
   `raft.tick_ms=${Math.round(100 * PATIENCE)}`, 'raft.election_timeout_ticks=15', 'raft.quiesce_after_ticks=10',

@@ -1,9 +1,8 @@
 // The console of three nodes without a login. The tests share the cluster, so those that kill nodes come last.
 import assert from 'node:assert/strict';
-import {readFile} from 'node:fs/promises';
 import {after, before, describe} from 'node:test';
 import {startCluster} from '../../tools/cluster.js';
-import {assertAccessible, barriers, follow, heading, inBrowser, inSameConsole, loaded, press, see, table, valueOf} from './browser.js';
+import {assertAccessible, barriers, follow, heading, inBrowser, inSameConsole, loaded, openBrowser, press, see, table, valueOf} from './browser.js';
 import {createTopic, join, killAllBut, markup, postFrom, QUICK_START, serveSite} from './fixtures.js';
 import {trials, tryGuard} from './guard-trials.js';
 
@@ -11,8 +10,9 @@ let cluster;
 let site;
 
 before(async () => {
+  await openBrowser();
   site = await serveSite();
-  cluster = await startCluster([...QUICK_START, '--topic', 'orders:9', '--set', 'limits.max_batch_bytes=16MiB']);
+  cluster = await startCluster([...QUICK_START, '--topic', 'orders:9']);
   const records = [{key: 'ann', value: {total: 12.5, paid: true}, headers: [{name: 'source', value: 'shop'}]}, {value: 'plain text'}];
   await cluster.call('POST /v1/topics/orders/partitions/0/records', {records});
   await cluster.call('POST /v1/groups/billing/offsets', {offsets: [{topic: 'orders', partition: 0, offset: 1}]});
@@ -441,45 +441,6 @@ describe('numbers of 64 bits stay exact', () => {
 
     assert.equal(await page.getByRole('textbox', {name: 'Offset'}).inputValue(), '9007199254740993');
   });
-});
-
-describe('a value of 16 MiB leaves the page responsive, because only a part of it is drawn', () => {
-  // A batch has 16 MiB at most, with its own header.
-  const size = (16 << 20) - 1_024;
-  const cases = [
-    {name: 'JSON on one line', topic: 'large-json', bytes: Buffer.from(`[${'1,'.repeat(size / 2 - 2)}22]`), first: '[\n  1,\n  1,', last: '1,1,22]'},
-    {name: 'bytes that are no text', topic: 'large-bytes', bytes: Buffer.alloc(size, '00ff1b80', 'hex'), first: '000000  00 ff 1b 80', last: 'fffbf8  00 ff 1b 80'},
-  ];
-
-  async function assertDrawnInPart(page) {
-    const drawn = await page.evaluate(() => ({elements: document.querySelectorAll('*').length, characters: document.body.textContent.length}));
-    assert.ok(drawn.elements < 10_000 && drawn.characters < 500_000, JSON.stringify(drawn));
-  }
-
-  for (const {name, topic, bytes, first, last} of cases) {
-    inSameConsole(`${name}: the list is small, each part can be read, and the download is whole`, async page => {
-      await createTopic(cluster, topic, [{valueBase64: bytes.toString('base64')}]);
-      const shown = text => page.getByLabel('Value', {exact: true}).filter({hasText: text}).waitFor();
-
-      const [list] = await Promise.all([page.waitForResponse(/\/search\?/), open(page, 'records', {topic})]);
-      assert.ok((await list.body()).length < 10_000);
-
-      await follow(page, '0@0');
-      await shown(first);
-      await press(page, 'Load all 16 MiB');
-      await see(page, 'Part 1 of 512');
-      await assertDrawnInPart(page);
-
-      await press(page, 'Next part');
-      await see(page, 'Part 2 of 512');
-      await open(page, 'records', {topic, record: '0-0', part: 512});
-      await shown(last);
-      await assertDrawnInPart(page);
-
-      const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Save the value')]);
-      assert.ok(bytes.equals(await readFile(await download.path())));
-    });
-  }
 });
 
 describe('the voters of the registry', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import {after, before, describe} from 'node:test';
 import {startCluster} from '../../tools/cluster.js';
-import {assertAccessible, follow, heading, inBrowser, inSameConsole, loaded, press, see, table} from './browser.js';
+import {assertAccessible, follow, heading, inBrowser, inSameConsole, loaded, openBrowser, press, see, table} from './browser.js';
 import {createTopic, killAllBut, markup, postFrom, QUICK_START, serveSite} from './fixtures.js';
 
 /** Ann may read the topic orders, and nothing else. */
@@ -17,6 +17,7 @@ const allowRead = (principal, topic) =>
 
 before(async () => {
   cluster = await startCluster([...QUICK_START, '--tls', '--topic', 'salaries:1']);
+  await openBrowser(cluster.tlsFile('node-1.crt'));
   site = await serveSite({cert: cluster.tlsFile('node-1.crt'), key: cluster.tlsFile('node-1.key')});
   await cluster.call('POST /v1/users', ann);
   await cluster.call('POST /v1/users', {...root, administrator: true});

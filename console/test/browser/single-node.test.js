@@ -1,13 +1,16 @@
-// The console of one node, with records in Avro, Protobuf and JSON Schema, and with an open transaction, which changes what other
-// screens say. A stand-in is the node's schema registry. SCREENSHOTS names a folder for pictures.
+// The console of one node: the guards of its actions, records with schemas, and the largest values. The open transaction comes last,
+// because it changes what other screens say. A stand-in is the node's schema registry. SCREENSHOTS names a folder for pictures.
 import assert from 'node:assert/strict';
 import {spawn} from 'node:child_process';
 import {once} from 'node:events';
+import {readFile} from 'node:fs/promises';
 import {createServer} from 'node:http';
 import {after, before, describe} from 'node:test';
+import {setTimeout as pause} from 'node:timers/promises';
 import {QUORATE, startCluster} from '../../tools/cluster.js';
-import {assertAccessible, inBrowser, press, see, table, valueOf} from './browser.js';
+import {assertAccessible, follow, inBrowser, inSameConsole, openBrowser, press, see, table, valueOf} from './browser.js';
 import {createTopic, markup, QUICK_START} from './fixtures.js';
+import {begin, carryOut, fixture, GUARDS, isChange, RECORDS, seePrice, trials, tryGuard} from './guard-trials.js';
 
 /** The first whole number that JavaScript rounds. */
 const BIG = '9007199254740993';
@@ -37,8 +40,13 @@ const registry = createServer((request, response) => {
 let cluster;
 
 before(async () => {
+  await openBrowser();
   await once(registry.listen(0, '127.0.0.1'), 'listening');
-  cluster = await startCluster([...QUICK_START, '--nodes', '1', '--topic', 'orders:1', '--set', `schemas.registry=http://127.0.0.1:${registry.address().port}`]);
+  cluster = await startCluster([
+    ...QUICK_START, '--nodes', '1', '--topic', 'orders:1',
+    '--set', 'limits.max_batch_bytes=16MiB', '--set', `schemas.registry=http://127.0.0.1:${registry.address().port}`,
+  ]);
+  await cluster.call('POST /v1/users', {user: 'ann'});
   const values = [...VALUES.map(([, hex]) => hex), '0000000063 ff'];
   await cluster.call('POST /v1/topics/orders/records', {records: values.map(hex => ({keyBase64: base64('0000000001 084f736c6f'), valueBase64: base64(hex)}))});
 });
@@ -46,6 +54,124 @@ before(async () => {
 after(async () => {
   await cluster?.stop();
   registry.close().closeAllConnections();
+});
+
+describe('an action that can destroy something has its guard', () => {
+  for (const row of trials({severalNodes: false})) {
+    inSameConsole(`${row.guard}: ${row.trial}`, page => tryGuard(cluster, page, row));
+  }
+});
+
+describe('a dialog that deletes records', () => {
+  inSameConsole('names the queues that have not finished them', async page => {
+    const name = await fixture(cluster, '');
+    await cluster.call('POST /v1/queues', {queue: `${name}-jobs`, topics: [name]});
+    while ((await cluster.call(`GET /v1/summaries/queues?topic=${name}`)).queues[0]?.counts?.waiting !== String(RECORDS)) {
+      await pause(200);
+    }
+
+    for (const trial of ['topics/% > Delete', 'topics/%/0 > Trim > First offset to keep=7', 'topics/% > Change > Keep records for=1ms']) {
+      const open = await begin(cluster, page, trial, name);
+      await seePrice(open, `The queue ${name}-jobs has 10 unfinished records`);
+      await press(open.dialog, 'Cancel');
+      await open.dialog.waitFor({state: 'detached'});
+    }
+  });
+});
+
+describe('the retention of a topic', () => {
+  inSameConsole('is shown with its unit, and gets longer without a question', async page => {
+    const name = await fixture(cluster, '', {'retention.ms': '604800000'});
+    const open = await begin(cluster, page, 'topics/% > Change', name);
+    const field = open.dialog.getByLabel('Keep records for');
+    assert.equal(await field.inputValue(), '7d');
+
+    await field.fill('2 weeks');
+    await carryOut(open);
+
+    await see(table(page, 'Settings'), '14d');
+  });
+
+  inSameConsole('is shown if it is inherited, and ends when its field is emptied', async page => {
+    const setDefault = age => cluster.call('POST /v1/cluster/changes', {alterSettings: {settings: {'log.retention.ms': age}}});
+    await setDefault('7d');
+    const name = await fixture(cluster, '').finally(() => setDefault(''));
+    const open = await begin(cluster, page, 'topics/% > Change', name);
+    const field = open.dialog.getByLabel('Keep records for');
+    assert.equal(await field.inputValue(), '7d');
+
+    await field.fill('');
+    await carryOut(open);
+
+    assert.deepEqual((await cluster.call(`GET /v1/topics/${name}?maxStalenessMs=0`)).topic.settings, {});
+  });
+
+  inSameConsole('is shown after its change, also by a node that lags until it is asked to catch up', async page => {
+    const name = await fixture(cluster, '', {'retention.ms': '7d'});
+    const stale = await cluster.call(`GET /v1/topics/${name}`);
+    const open = await begin(cluster, page, 'topics/% > Change > Keep records for=9d', name);
+    let lags = true;
+    await page.route(url => url.pathname === `/v1/topics/${name}`, route => {
+      lags &&= !route.request().url().endsWith('maxStalenessMs=0');
+      return lags && !isChange(route.request()) ? route.fulfill({json: stale}) : route.fallback();
+    });
+
+    await carryOut(open);
+
+    await see(table(page, 'Settings'), '9d');
+  });
+
+  inSameConsole('gets a warning if the policy gives it no effect', async page => {
+    await carryOut(await begin(cluster, page, 'topics/%-compacted > Change > Keep records for=7d', await fixture(cluster, '%-compacted')));
+
+    await see(page, 'retention.ms deletes nothing while');
+  });
+
+  inSameConsole('is priced when it begins to apply because the empty cleanup.policy is removed', async page => {
+    const name = await fixture(cluster, '', {'cleanup.policy': 'none', 'retention.ms': '1'});
+
+    const open = await begin(cluster, page, 'topics/% > Change > Other settings=cleanup.policy=', name);
+
+    await GUARDS.price(open, 'A retention of 1ms may delete up to 10 of the 10 records');
+  });
+
+  inSameConsole('is refused without a unit if Enter follows the last key before the next frame', async page => {
+    const open = await begin(cluster, page, 'topics/% > Change', await fixture(cluster, ''));
+
+    await open.dialog.getByLabel('Keep records for').evaluate(field => {
+      field.value = '30';
+      field.dispatchEvent(new Event('input'));
+      field.form.requestSubmit();
+    });
+
+    await page.evaluate(() => fetch('../v1/whoami'));
+    assert.deepEqual(open.changes, []);
+    await see(open.dialog, '30 has no unit');
+  });
+
+  inSameConsole('is priced anew after an edit, and can be changed although the records cannot be counted', async page => {
+    const name = await fixture(cluster, '');
+    const open = await begin(cluster, page, 'topics/% > Change > Keep records for=30d', name);
+    await seePrice(open, 'deletes no record yet');
+    await open.dialog.getByLabel(`Type ${name} to confirm`).fill(name);
+    await assertAccessible(page);
+    await page.route('**/offset?*', route => route.abort());
+
+    await open.dialog.getByLabel('Keep records for').fill('30m');
+
+    await GUARDS.price(open, 'It may be many more, since 1 partition could not be counted.');
+  });
+});
+
+describe('the diagnosis of a group without members', () => {
+  inSameConsole('says what deleting it costs, and has no command to copy', async page => {
+    await page.goto(`${cluster.addressOfNode(1)}#/groups/${await fixture(cluster, '')}`);
+
+    await see(page.locator('.remedy'), 'quorate group delete');
+
+    assert.equal(await page.locator('.remedy .command').count(), 0);
+    await see(page.locator('.remedy'), 'deletes its offsets for good');
+  });
 });
 
 describe('records with schemas', () => {
@@ -76,6 +202,46 @@ describe('records with schemas', () => {
     await see(value, '00 00 00 00 63 ff');
     await picture('unknown');
   });
+});
+
+describe('a value of 16 MiB leaves the page responsive, because only a part of it is drawn', () => {
+  // A batch has 16 MiB at most, with its own header.
+  const size = (16 << 20) - 1_024;
+  const cases = [
+    {name: 'JSON on one line', topic: 'large-json', bytes: Buffer.from(`[${'1,'.repeat(size / 2 - 2)}22]`), first: '[\n  1,\n  1,', last: '1,1,22]'},
+    {name: 'bytes that are no text', topic: 'large-bytes', bytes: Buffer.alloc(size, 'ff001b80', 'hex'), first: '000000  ff 00 1b 80', last: 'fffbf8  ff 00 1b 80'},
+  ];
+
+  async function assertDrawnInPart(page) {
+    const drawn = await page.evaluate(() => ({elements: document.querySelectorAll('*').length, characters: document.body.textContent.length}));
+    assert.ok(drawn.elements < 10_000 && drawn.characters < 500_000, JSON.stringify(drawn));
+  }
+
+  for (const {name, topic, bytes, first, last} of cases) {
+    inSameConsole(`${name}: the list is small, each part can be read, and the download is whole`, async page => {
+      await createTopic(cluster, topic, [{valueBase64: bytes.toString('base64')}]);
+      const records = `${cluster.address}#/records?topic=${topic}`;
+      const shown = text => page.getByLabel('Value', {exact: true}).filter({hasText: text}).waitFor();
+
+      const [list] = await Promise.all([page.waitForResponse(/\/search\?/), page.goto(records)]);
+      assert.ok((await list.body()).length < 10_000);
+
+      await follow(page, '0@0');
+      await shown(first);
+      await press(page, 'Load all 16 MiB');
+      await see(page, 'Part 1 of 512');
+      await assertDrawnInPart(page);
+
+      await press(page, 'Next part');
+      await see(page, 'Part 2 of 512');
+      await page.goto(`${records}&record=0-0&part=512`);
+      await shown(last);
+      await assertDrawnInPart(page);
+
+      const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Save the value')]);
+      assert.ok(bytes.equals(await readFile(await download.path())));
+    });
+  }
 });
 
 describe('a transaction that holds readers back', () => {
