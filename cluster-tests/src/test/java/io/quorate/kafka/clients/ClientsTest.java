@@ -45,19 +45,6 @@ class ClientsTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @EnumSource(mode = MATCH_NONE, names = ".*KIP_848")
-    @DisplayName("produces each record once and in order, with each of its codecs")
-    void produce(Client client) throws IOException {
-        NumberedTopic topic = NumberedTopic.create(cluster, 3);
-
-        for (String codec : client.codecs()) {
-            topic.produce(client, 1000, "compression=" + codec);
-
-            assertEquals(Count.NONE, topic.count(topic.log()), codec);
-        }
-    }
-
-    @ParameterizedTest(name = "{0}")
     @EnumSource
     @DisplayName("shares a topic with a second member, and goes on at its commits when it leaves")
     @MostlyWaits

@@ -43,7 +43,7 @@ public final class NumberedTopic {
         this.cluster = cluster;
     }
 
-    static void electPreferredLeaders(TestCluster cluster) {
+    public static void electPreferredLeaders(TestCluster cluster) {
         TestNode node = cluster.registryLeader();
         try (RawClient client = cluster.clientConfig().tls().isEmpty()
                 ? new RawClient(node.kafkaAddress())
@@ -100,7 +100,9 @@ public final class NumberedTopic {
     }
 
     /** Runs a producer that sends the next records. */
-    void produce(Client client, int count, String... options) throws IOException {
+    void produce(Client client, int count, String codec, String... login) throws IOException {
+        String[] options = Stream.concat(Stream.of("compression=" + codec), Stream.of(login))
+                .toArray(String[]::new);
         try (Driver producer = start(client, "produce", options)) {
             feed(producer, count);
             producer.finish();

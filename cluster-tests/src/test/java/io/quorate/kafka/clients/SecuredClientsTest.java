@@ -12,6 +12,7 @@ import io.quorate.client.security.Resource;
 import io.quorate.client.security.Rule;
 import io.quorate.client.security.SecurityAdmin;
 import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -29,15 +30,19 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SecuredClientsTest {
     private static final String PASSWORD = "a-long-enough-password";
 
+    /** The clients share a user, because hashing a new password is costly. */
+    private static final String USER = "ann";
+
     private static TestCluster cluster;
 
     private final SecurityAdmin security = cluster.client().security();
     private final NumberedTopic topic = NumberedTopic.create(cluster, 3);
-    private final String user = "user-of-" + topic.name;
 
     @BeforeAll
     static void start() {
-        cluster = TestCluster.start(SlowTicks.THREE_NODES.withSecurity());
+        // One node is enough for logins, and a client would hash its password again for each further one.
+        cluster = TestCluster.start(TestClusterConfig.ofNodes(1).withSecurity());
+        cluster.client().security().createUser(NewUser.named(USER).withPassword(PASSWORD));
     }
 
     @AfterAll
@@ -47,19 +52,26 @@ class SecuredClientsTest {
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(mode = MATCH_NONE, names = "CONFLUENT_KIP_848")
-    @DisplayName("produces and consumes with the least rights and each of its logins, but not with a wrong password")
+    @DisplayName(
+            "produces with each of its logins and codecs, and consumes, with the least rights; a wrong password fails")
     void login(Client client) throws IOException {
-        security.createUser(NewUser.named(user).withPassword(PASSWORD));
         security.addRules(List.of(
-                Rule.allow(user, Operation.WRITE, Resource.topic(topic.name)),
-                Rule.allow(user, Operation.READ, Resource.topic(topic.name)),
-                Rule.allow(user, Operation.READ, Resource.group(topic.name))));
-        String token = security.createToken(user, Duration.ofHours(1), "").secret();
+                Rule.allow(USER, Operation.WRITE, Resource.topic(topic.name)),
+                Rule.allow(USER, Operation.READ, Resource.topic(topic.name)),
+                Rule.allow(USER, Operation.READ, Resource.group(topic.name))));
+        String token = security.createToken(USER, Duration.ofHours(1), "").secret();
 
-        topic.produce(client, 100, certificate(user));
-        for (String mechanism : client.mechanisms()) {
-            topic.produce(client, 100, sasl(mechanism, mechanism.equals("OAUTHBEARER") ? token : PASSWORD));
+        // A start of a driver is costly, so each one tries another login and another codec.
+        List<String> mechanisms = client.mechanisms();
+        List<String> codecs = client.codecs();
+        for (int run = 0; run < Math.max(mechanisms.size() + 1, codecs.size()); run++) {
+            String[] login = run < mechanisms.size()
+                    ? sasl(mechanisms.get(run), mechanisms.get(run).equals("OAUTHBEARER") ? token : PASSWORD)
+                    : certificate(USER);
+            topic.produce(client, 1000, codecs.get(run % codecs.size()), login);
         }
+        assertEquals(Count.NONE, topic.count(topic.log()));
+
         try (Driver consumer = topic.start(client, "consume", sasl("SCRAM-SHA-512", PASSWORD))) {
             consumer.await(
                     "all records are consumed",
@@ -85,10 +97,11 @@ class SecuredClientsTest {
     @Test
     @DisplayName("may produce after kafka-acls has allowed it, and kafka-acls lists and removes these rules")
     void rules() throws IOException {
+        String user = "bob";
         security.createUser(NewUser.named(user));
         try (Driver admin = topic.start(Client.TOOLS, "administer", certificate("admin"))) {
             admin.ask("allow " + user + " " + topic.name);
-            topic.produce(Client.JAVA_4_4, 100, certificate(user));
+            topic.produce(Client.JAVA_4_4, 100, "none", certificate(user));
 
             assertEquals(Count.NONE, topic.count(topic.log()));
             assertEquals(
@@ -108,8 +121,8 @@ class SecuredClientsTest {
         return new String[] {authority(), "cert=" + files.certFile(), "key=" + files.keyFile()};
     }
 
-    private String[] sasl(String mechanism, String secret) {
-        return new String[] {authority(), "mechanism=" + mechanism, "user=" + user, "secret=" + secret};
+    private static String[] sasl(String mechanism, String secret) {
+        return new String[] {authority(), "mechanism=" + mechanism, "user=" + USER, "secret=" + secret};
     }
 
     private static String authority() {
