@@ -11,10 +11,11 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.quorate.client.ReceivedRecord;
 import io.quorate.kafka.clients.Count;
+import io.quorate.kafka.clients.NumberedTopic;
 import io.quorate.kafka.clients.Seen;
+import io.quorate.kafka.clients.SlowTicks;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
-import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,7 +45,8 @@ class ConnectTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
+        cluster = TestCluster.start(
+                SlowTicks.THREE_NODES_FOR_FAULTS.withSetting("log.retention_check_interval_ms", "200"));
         worker = new ConnectWorker(cluster.kafkaAddress(), directory);
     }
 
@@ -53,6 +55,7 @@ class ConnectTest {
     void startKilledNodeAndAwaitHandover() {
         cluster.restore();
         worker.awaitHealthy();
+        NumberedTopic.electPreferredLeaders(cluster);
         TestNode preferred =
                 new WatchedTopic(cluster, "connect-status").preferredLeaders().get(0);
         worker.process.await("the preferred node leads", () -> cluster.leader("connect-status", 0) == preferred);

@@ -12,7 +12,6 @@ import io.quorate.client.ProducerConfig;
 import io.quorate.client.TopicOptions;
 import io.quorate.live.Await;
 import io.quorate.testkit.TestCluster;
-import io.quorate.testkit.TestClusterConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +45,7 @@ class CompactedTopicTest {
 
     @AutoClose
     private final TestCluster cluster =
-            TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
+            TestCluster.start(SlowTicks.THREE_NODES_FOR_FAULTS.withSetting("log.retention_check_interval_ms", "200"));
 
     private final NumberedTopic topic = NumberedTopic.create(cluster, 3);
     private final Map<Integer, String> table = new TreeMap<>();
@@ -105,6 +104,7 @@ class CompactedTopicTest {
         write(key -> key % 2 == 0, "replaced-at-once");
         write(key -> key % 2 == 0, "fourth");
         awaitCompacted();
+        NumberedTopic.electPreferredLeaders(cluster);
         for (Client client : clients) {
             try (Driver resumed = consume(client)) {
                 awaitTable(client + " has the last table", Seen.by(consumers.get(client)), resumed);

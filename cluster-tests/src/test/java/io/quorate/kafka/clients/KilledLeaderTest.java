@@ -34,13 +34,14 @@ class KilledLeaderTest {
     private static final int RECORDS_PER_SECOND = Integer.getInteger("kafka.rate", 60);
 
     @AutoClose
-    private final TestCluster cluster = TestCluster.start(3);
+    private TestCluster cluster;
 
     @ParameterizedTest(name = "{0}")
     @EnumSource
     @DisplayName("loses and reorders nothing as a producer and as a member, and doubles nothing if it is idempotent")
     @MostlyWaits
     void killed(Client client) throws IOException {
+        cluster = TestCluster.start(SlowTicks.THREE_NODES_FOR_FAULTS);
         NumberedTopic topic = NumberedTopic.create(cluster, 3);
         try (Driver producer = topic.start(client, "produce");
                 Driver consumer = topic.start(client, "consume")) {
@@ -115,6 +116,7 @@ class KilledLeaderTest {
     @CsvSource({"JAVA_4_4, true", "CONFLUENT, false"})
     @DisplayName("goes on with its default settings; the test prints the longest pause between two acknowledgements")
     void pause(Client client, boolean idempotent) throws IOException {
+        cluster = TestCluster.start(3); // The pauses are those of the usual ticks.
         NumberedTopic topic = NumberedTopic.create(cluster, 1);
         List<Long> pauses = new ArrayList<>();
         AtomicBoolean feeding = new AtomicBoolean(true);
