@@ -58,6 +58,9 @@ final class BaseLoss {
 
     private Set<NodeId> lackedBy = Set.of();
 
+    /** The nodes that an operator has declared gone during the present repair. */
+    private Set<Integer> gone = Set.of();
+
     private boolean isVerifying;
 
     /** The packs of the archive that were read for the present repair. */
@@ -97,11 +100,15 @@ final class BaseLoss {
     }
 
     void housekeep() {
+        if (replica.base().isWhole()) {
+            gone = Set.of();
+        }
         Request request = waiting;
         if (request == null || (local.isInUse() && !local.isFree())) {
             return;
         }
-        Optional<String> objection = objection(request.gone());
+        gone = request.gone();
+        Optional<String> objection = objection();
         if (objection.isPresent()) {
             refuseWaiting(objection.get());
         } else {
@@ -110,7 +117,7 @@ final class BaseLoss {
         }
     }
 
-    private Optional<String> objection(Set<Integer> gone) {
+    private Optional<String> objection() {
         HeldBase held = replica.base();
         if (held.isWhole()) {
             return lostInBucket().isEmpty() || !local.isInUse()
@@ -146,7 +153,7 @@ final class BaseLoss {
         return mendedByArchive().map(mended -> "the archive has the records, and the repair goes on from there");
     }
 
-    /** Only on a leader whose files are free, when no member can mend its base. */
+    /** Only on a leader whose files are free, when no member can mend its base or take the lead now. */
     void takeFromArchive() {
         mendedByArchive().filter(mended -> !isVerifying).ifPresent(mended -> {
             List<Pack> packs = standIns(mended);
@@ -206,7 +213,7 @@ final class BaseLoss {
             local.release();
         };
         LOG.warn(
-                "{} on {}: no member has an intact base, so it is taken from the archive",
+                "{} on {}: no member has sent an intact base, so it is taken from the archive",
                 replica.name(),
                 replica.context().self());
         local.claim();
@@ -227,7 +234,15 @@ final class BaseLoss {
                     .isPresent();
             return Optional.of((keepsSnapshot ? own : own.withoutSnapshot()).withPlaces(copies));
         }
-        return Optional.of(archived).filter(whole -> whole.floor() >= held.floor());
+        return Optional.of(archived).filter(whole -> whole.floor() >= held.floor() && !awaitsMember(whole));
+    }
+
+    /** The archived base may be compacted less far, and would bring erased values back. So a silent member comes first. */
+    private boolean awaitsMember(Manifest archived) {
+        boolean hasErased = Archive.isCompactedFurther(replica.base().manifest(), archived);
+        return members.others().stream()
+                .filter(member -> !gone.contains(MemberId.node(member).value()))
+                .anyMatch(member -> members.statusOf(member).isEmpty() ? hasErased : members.mayHaveAllRecords(member));
     }
 
     private void giveUp(Consumer<Result<LostRecords>> answer) {

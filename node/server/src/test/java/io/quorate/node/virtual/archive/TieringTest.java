@@ -10,6 +10,8 @@ import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.CompactionStatus.Obstacle;
 import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -34,6 +36,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -41,6 +44,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A tiered topic")
@@ -134,9 +138,9 @@ class TieringTest {
                         0xff));
     }
 
-    private Result<LostRecords> acceptLoss() {
+    private Result<LostRecords> acceptLoss(Integer... gone) {
         List<Result<LostRecords>> answers = new ArrayList<>();
-        topic.leader().api().acceptLoss(TABLE, new TreeSet<>(), answers::add);
+        topic.leader().api().acceptLoss(TABLE, new TreeSet<>(List.of(gone)), answers::add);
         topic.await("an answer", () -> !answers.isEmpty());
         return answers.get(0);
     }
@@ -548,6 +552,51 @@ class TieringTest {
 
         awaitAllLocal();
         assertAllRecords();
+    }
+
+    @ParameterizedTest(name = "a new leader has never heard it: {0}, it is gone for good: {1}")
+    @CsvSource({"false, false", "true, false", "false, true"})
+    @DisplayName("takes no erased values back from the archive while a silent replica may be intact;")
+    void silentIntactReplica(boolean isUnheard, boolean isGone) {
+        create(3, EAGER.with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.0));
+        write(200);
+        awaitAllRemote();
+        alter(TopicSetting.REMOTE_STORAGE_ENABLE, false);
+        awaitAllLocal();
+        archived.bucket.trouble = ArchiveTrouble.Kind.ABSENT;
+        switchCompactionOn();
+        topic.awaitCompacted();
+        cluster.run(2_000);
+
+        VirtualNode intact = topic.follower();
+        intact.kill();
+        if (isUnheard) {
+            VirtualNode leader = topic.leader();
+            leader.kill();
+            leader.start();
+            cluster.lastingLeader(TABLE);
+        }
+        Path pack = topic.baseDirectory().resolve(manifest().packs().get(0).name());
+        ReadSpec own =
+                new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LOCAL);
+        cluster.running().forEach(node -> node.disk().corrupt(pack, 10_000, 0xff));
+        cluster.running().forEach(node -> cluster.read(node, TABLE, own));
+        archived.bucket.trouble = null;
+        cluster.run(60_000);
+        assertFalse(topic.base(topic.leader()).isWhole());
+
+        if (isGone) {
+            String refusal =
+                    VirtualCluster.refusalOf(acceptLoss(intact.id().value())).message();
+            assertTrue(refusal.contains("the archive has the records"), refusal);
+        } else {
+            intact.start();
+        }
+        awaitOnAll("the repair", node -> topic.base(node).isWhole());
+        topic.assertEqualTables();
+        if (!isGone) {
+            assertEquals(20, topic.rows(topic.leader()).size());
+        }
     }
 
     @Test
