@@ -137,7 +137,7 @@ final class AdmittedNode {
             services.forEach(NodeService::housekeep);
             if (storage.earlier.isRegistryCurrent()) {
                 missingLogs.check(metadata.registry());
-                replicas.newerCopies.warn(replicas.local.undoneMoves());
+                warnOfNewerCopies();
             }
         });
         timers.repeat(Job.MOVES, MOVES_EVERY_MILLIS, () -> {
@@ -167,10 +167,16 @@ final class AdmittedNode {
                 if (storage.hasHadBreak) {
                     replicas.follower.onCurrentAfterBreak();
                 }
+                // The first housekeeping may be an hour away. A timer does not run after a stop.
+                timers.schedule(Job.NEWER_COPIES, 0, this::warnOfNewerCopies);
             } else {
                 timers.schedule(Job.REGISTRY_RETRY, REGISTRY_RETRY_MILLIS, this::awaitCurrentRegistry);
             }
         });
+    }
+
+    private void warnOfNewerCopies() {
+        replicas.newerCopies.warn(replicas.local.undoneMoves());
     }
 
     /** Hands over this node's leaderships and audit events. */

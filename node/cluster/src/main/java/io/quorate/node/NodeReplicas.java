@@ -105,13 +105,9 @@ final class NodeReplicas {
         ReplicaObserver guards = new BothObservers(
                 new MissingEntries(loop, this::nameOf, onEntriesMissing),
                 new GivenUpEntries(loop, groupId -> copyAnew(groupId, onRegistryGivenUp)));
-        newerCopies = new NewerCopies(
-                loop,
-                seams.filesExecutor(),
-                storage.givenUp,
-                storage.givenUpAtStart,
-                member.warnings,
-                groupId -> registry().nameOf(groupId));
+        newerCopies =
+                new NewerCopies(loop, seams.filesExecutor(), storage.givenUp, member.warnings, groupId -> registry()
+                        .nameOf(groupId));
         ReplicaObserver reports = new BothObservers(events.observer(), newerCopies);
         ReplicaObserver observer = new BothObservers(seams.observer(), new BothObservers(reports, guards));
 

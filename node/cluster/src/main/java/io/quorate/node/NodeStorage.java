@@ -17,7 +17,6 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.GroupDirectories;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.time.ClusterClock;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +31,6 @@ final class NodeStorage {
     final FlightRecorder recorder;
     final boolean hasHadBreak;
     final GivenUpMarks givenUp;
-    final List<GivenUpMarks.Mark> givenUpAtStart;
 
     /** Null once the registry's replica has it. Its recovered snapshot would otherwise stay in memory. */
     private @Nullable GroupLog registryLog;
@@ -60,7 +58,6 @@ final class NodeStorage {
         hasHadBreak = member.lives.own().generation() > 0;
         givenUp = new GivenUpMarks(seams.disk(), directory.root());
         try {
-            givenUpAtStart = givenUp.list();
             earlier = EarlierLogs.find(seams.disk(), directory, directories);
             registryLog = directories.openGroup(GroupName.METADATA.groupId());
         } catch (StorageException unusable) {

@@ -19,8 +19,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Warns if a restore or a recovery has gone on from older copies of a partition than the one on this node. The warning of a
@@ -28,11 +26,10 @@ import org.slf4j.LoggerFactory;
  * its mark, so a crash between the two loses the warning. Event loop only.
  */
 public final class NewerCopies implements ReplicaObserver {
-    private static final Logger LOG = LoggerFactory.getLogger(NewerCopies.class);
-
     private static final String GIVEN_UP_WARNING = "newer copies, given up";
     private static final String REPLACED_WARNING = "newer copies, perhaps replaced";
     private static final String UNUSED_WARNING = "newer copies, unused";
+    private static final String DISK_WARNING = "newer copies, marks";
 
     private final GuardedLoop loop;
     private final Executor executor;
@@ -42,30 +39,23 @@ public final class NewerCopies implements ReplicaObserver {
     private final Set<Mark> unsaved = new LinkedHashSet<>();
 
     /** The marks on the disk, when it was last listed. */
-    private List<Mark> saved;
+    private List<Mark> saved = List.of();
 
+    private boolean isListed;
     private boolean isSaving;
-
-    /** Whether the last attempt has failed. A full disk gets one line in the log, and not one for each attempt. */
-    private boolean hasFailed;
 
     private Runnable onClosed = () -> {};
 
-    /**
-     * @param saved the marks that the node had at its start
-     * @param partitions returns the partition with a group id; empty if the registry has none
-     */
+    /** @param partitions returns the partition with a group id; empty if the registry has none */
     public NewerCopies(
             GuardedLoop loop,
             Executor executor,
             GivenUpMarks files,
-            List<Mark> saved,
             NodeWarnings warnings,
             LongFunction<Optional<GroupName>> partitions) {
         this.loop = loop;
         this.executor = executor;
         this.files = files;
-        this.saved = saved;
         this.warnings = warnings;
         this.partitions = partitions;
     }
@@ -100,12 +90,16 @@ public final class NewerCopies implements ReplicaObserver {
      * @param unused the groups whose logs came to this node in a move that the registry does not know
      */
     public void warn(List<Long> unused) {
-        update(GIVEN_UP_WARNING, marked(true), names -> DirectoryAdvice.newerCopiesGivenUp(names, files.directory()));
-        update(REPLACED_WARNING, marked(false), names -> DirectoryAdvice.copiesReplaced(names, files.directory()));
+        warnOfMarks();
         update(UNUSED_WARNING, unused.stream().map(this::nameWithId).toList(), DirectoryAdvice::newerCopiesUnused);
-        if (!saved.isEmpty() || !unsaved.isEmpty()) {
+        if (!isListed || !saved.isEmpty() || !unsaved.isEmpty()) {
             saveAndList();
         }
+    }
+
+    private void warnOfMarks() {
+        update(GIVEN_UP_WARNING, marked(true), names -> DirectoryAdvice.newerCopiesGivenUp(names, files.directory()));
+        update(REPLACED_WARNING, marked(false), names -> DirectoryAdvice.copiesReplaced(names, files.directory()));
     }
 
     private void update(String subject, List<String> names, Function<List<String>, String> warning) {
@@ -148,9 +142,13 @@ public final class NewerCopies implements ReplicaObserver {
                 },
                 found -> {
                     isSaving = false;
-                    hasFailed = false;
+                    warnings.clear(DISK_WARNING);
                     saved = found;
                     fresh.forEach(unsaved::remove);
+                    if (!isListed) {
+                        isListed = true;
+                        warnOfMarks();
+                    }
                     if (unsaved.isEmpty()) {
                         onClosed.run();
                     } else {
@@ -158,11 +156,11 @@ public final class NewerCopies implements ReplicaObserver {
                     }
                 },
                 fault -> {
-                    if (!hasFailed) {
-                        LOG.warn("cannot note which copies were given up, will try again: {}", fault.getMessage());
-                    }
                     isSaving = false;
-                    hasFailed = true;
+                    warnings.raise(
+                            DISK_WARNING,
+                            fault.getMessage()
+                                    + "; the node tries again, and may meanwhile forget to warn of lost records");
                     onClosed.run();
                 });
     }

@@ -16,6 +16,7 @@ public final class NodeTimers {
         SERVICES,
         JOURNAL,
         SET_ASIDE,
+        NEWER_COPIES,
         STAMP_RENEWAL,
         OPEN_RETRY,
         REGISTRY_RETRY

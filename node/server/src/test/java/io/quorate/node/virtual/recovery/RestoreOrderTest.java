@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClusterView;
@@ -32,7 +33,10 @@ import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Message;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -268,6 +272,46 @@ class RestoreOrderTest {
         startNewest();
 
         assertWarnsOf(CUT);
+    }
+
+    @Test
+    @DisplayName("warns after a restart without waiting for its housekeeping")
+    void warningAtStart() {
+        cutNewest(() -> {});
+        stop(newest);
+        cluster.housekeepingMillis = 3_600_000;
+        cluster.configure(3, 3, false);
+
+        startNewest();
+
+        assertWarnsOf(CUT);
+    }
+
+    @Test
+    @DisplayName("starts although it cannot list its marks, and says so until it can")
+    void unreadableMarks() {
+        cutNewest(() -> {});
+        stop(newest);
+        AtomicBoolean isDenied = new AtomicBoolean(true);
+        newest.seenDisk = plain -> (Disk) Proxy.newProxyInstance(
+                Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (proxy, method, arguments) -> {
+                    if (isDenied.get() && method.getName().equals("list") && arguments[0].equals(GIVEN_UP)) {
+                        throw new AccessDeniedException(GIVEN_UP.toString());
+                    }
+                    try {
+                        return method.invoke(plain, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+
+        startNewest();
+        assertWarnsOf("cannot be listed");
+
+        isDenied.set(false);
+        cluster.run(VirtualCluster.HOUSEKEEPING_MILLIS);
+        assertWarnsOf(CUT);
+        assertFalse(newest.api().view().warnings().toString().contains("cannot be listed"));
     }
 
     @Test
