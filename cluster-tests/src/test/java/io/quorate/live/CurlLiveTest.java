@@ -127,10 +127,16 @@ class CurlLiveTest {
     /** Collects the errors that this JVM logs. */
     private static final class Errors extends AppenderBase<ILoggingEvent> implements AutoCloseable {
         private static final Logger ROOT = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+        private static final Logger NODES = (Logger) LoggerFactory.getLogger("io.quorate.node");
 
         private final List<String> lines = new CopyOnWriteArrayList<>();
+        private final Level usualLevel = NODES.getLevel();
 
         Errors() {
+            // The configuration of these tests switches the nodes' log off.
+            if (!NODES.isErrorEnabled()) {
+                NODES.setLevel(Level.ERROR);
+            }
             start();
             ROOT.addAppender(this);
         }
@@ -144,13 +150,14 @@ class CurlLiveTest {
 
         List<String> of(TestNode node) {
             return lines.stream()
-                    .filter(line -> line.startsWith("quorate-" + node.id() + "-"))
+                    .filter(line -> line.startsWith("quorate-n" + node.id() + "-"))
                     .toList();
         }
 
         @Override
         public void close() {
             ROOT.detachAppender(this);
+            NODES.setLevel(usualLevel);
         }
     }
 

@@ -22,7 +22,8 @@ import java.util.regex.Pattern;
 
 /**
  * The cluster of deploy/secure and docker-compose.secure.yml, in a copy of the source tree whose ports are free ones. With {@code
- * QUORATE_REQUIRE_DOCKER=1}, compose starts it. Otherwise the nodes are processes with the settings of the compose file.
+ * QUORATE_REQUIRE_DOCKER=1}, compose starts it. Otherwise the nodes have the settings of the compose file: {@link #start} runs
+ * them as processes, and a test may run them in its own JVM with {@link #settingsOf}.
  */
 final class SecuredCluster implements AutoCloseable {
     static final boolean IN_CONTAINERS = "1".equals(System.getenv("QUORATE_REQUIRE_DOCKER"));
