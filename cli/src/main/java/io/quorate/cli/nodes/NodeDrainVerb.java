@@ -65,6 +65,6 @@ final class NodeDrainVerb extends MaintenanceVerb {
         return state.getLeads() == 0
                 ? Optional.empty()
                 : Optional.of("node " + node + " has " + state.getLeads()
-                        + " leaderships left; only a replica that is caught up and not drained can take one");
+                        + " leaderships left; only a replica that is caught up, intact and not drained can take one");
     }
 }

@@ -21,6 +21,7 @@ import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
+import io.quorate.node.replication.replica.ReplicaPeers;
 import io.quorate.node.replication.tiering.TieringPolicy;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.PeerMessage.BaseId;
@@ -130,6 +131,13 @@ public final class BaseKeeper {
 
     public boolean hasAllRecords(NodeId member) {
         return !isNeeded() || members.mayHaveAllRecords(member);
+    }
+
+    /** Only on a leader. A member that has not reported counts as worse only for a while, so that a drain ends. */
+    public boolean wouldLeadWorse(NodeId member) {
+        return replica.base().isWhole()
+                && !hasAllRecords(member)
+                && (members.statusOf(member).isPresent() || members.makesProgress(member));
     }
 
     /** {@code then} runs when no task changes the base any more. */
@@ -389,7 +397,8 @@ public final class BaseKeeper {
 
     /** A member's last status outlasts its node, so the successor must also answer. */
     private Optional<NodeId> wholeSuccessor() {
-        return replica.peers().bestFollower(members::mayHaveAllRecords);
+        ReplicaPeers peers = replica.peers();
+        return peers.bestFollower(member -> members.mayHaveAllRecords(member) && peers.canTakeOver(member));
     }
 
     /** Whether this replica leads, and the bucket has lost records that the disks lack. */

@@ -147,7 +147,7 @@ final class Members {
                 .hasQuorum(member -> member.equals(replica.core().self()) || hasSameBase(member));
     }
 
-    private boolean makesProgress(NodeId member) {
+    boolean makesProgress(NodeId member) {
         Heard known = heard().get(member);
         return nowNanos() - (known == null ? sinceNanos : known.progressNanos) < patienceNanos();
     }

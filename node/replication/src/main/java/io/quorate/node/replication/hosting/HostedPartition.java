@@ -223,6 +223,11 @@ final class HostedPartition implements HostedReplica {
     }
 
     @Override
+    public boolean wouldLeadWorse(NodeId member) {
+        return keeper != null && keeper.wouldLeadWorse(member);
+    }
+
+    @Override
     public void stop(Refusal toReaders, Runnable onClosed) {
         if (keeper == null) {
             partition.stop(toReaders, onClosed);

@@ -77,6 +77,11 @@ public interface HostedReplica extends ArchivedReplica {
         return true;
     }
 
+    /** Only on a leader. Whether this replica's base is whole, and the member's is not or may not be. */
+    default boolean wouldLeadWorse(NodeId member) {
+        return false;
+    }
+
     /** Handles a peer's message. Drops it if it is damaged. */
     void step(NodeId from, Message message);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.hosting;
 
+import static io.quorate.node.replication.replica.ReplicaPeers.isCloseBehind;
+
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
@@ -64,10 +66,15 @@ public final class LeaderBalancer {
      *
      * @param preferred the node of the group's preferred leader; empty if there is no preference
      * @param hasAllRecords see {@link HostedReplica#hasAllRecords}
+     * @param wouldLeadWorse see {@link HostedReplica#wouldLeadWorse}
      */
-    record Member(Replica replica, Optional<NodeId> preferred, Predicate<NodeId> hasAllRecords) {
+    record Member(
+            Replica replica,
+            Optional<NodeId> preferred,
+            Predicate<NodeId> hasAllRecords,
+            Predicate<NodeId> wouldLeadWorse) {
         Member(Replica replica, Optional<NodeId> preferred) {
-            this(replica, preferred, member -> true);
+            this(replica, preferred, member -> true, member -> false);
         }
 
         boolean leads() {
@@ -250,6 +257,8 @@ public final class LeaderBalancer {
             Optional<NodeId> best = core.followers().stream()
                     .filter(follower -> core.membership().voters().contains(follower.follower()) && isPresent(follower))
                     .filter(follower -> stops || !isOnDrainedNode(follower) && isCloseBehind(core, follower))
+                    // A damaged successor would hand the lead back.
+                    .filter(follower -> stops || !member.wouldLeadWorse().test(follower.follower()))
                     .max(Comparator.<FollowerStatus, Boolean>comparing(follower -> !isOnDrainedNode(follower))
                             .thenComparing(follower -> canServeAtOnce(member, follower))
                             .thenComparingLong(follower -> Math.min(follower.matchIndex(), core.commitIndex()))
@@ -370,11 +379,6 @@ public final class LeaderBalancer {
                                 subject + " cannot lead " + replica.name().label()
                                         + " now: it is down, lags or has trouble with its disk; it gets the lead by itself when it is ready")
                         .with("node", preferred.value()));
-    }
-
-    /** Writers wait while the target catches up. Under load a healthy follower always lacks some of the tail. */
-    static boolean isCloseBehind(RaftCore core, FollowerStatus follower) {
-        return follower.matchIndex() >= Math.min(core.commitIndex(), core.tailStart() - 1);
     }
 
     private boolean isPresent(FollowerStatus follower) {

@@ -490,7 +490,10 @@ public final class LocalReplicas {
         for (ReplicaSlot slot : slots.values()) {
             slot.replica()
                     .ifPresent(partition -> members.add(new LeaderBalancer.Member(
-                            partition.replica(), Optional.of(slot.wanted.preferred()), partition::hasAllRecords)));
+                            partition.replica(),
+                            Optional.of(slot.wanted.preferred()),
+                            partition::hasAllRecords,
+                            partition::wouldLeadWorse)));
         }
         return members;
     }

@@ -4,6 +4,7 @@ package io.quorate.node.replication.hosting;
 import io.quorate.node.replication.disk.DiskWatch;
 import io.quorate.node.replication.group.RaftFacts;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.replica.ReplicaPeers;
 import io.quorate.raft.FollowerStatus;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
@@ -60,6 +61,6 @@ public record ReplicaFacts(
     /** A lag shows only after a second, and a new leader has not watched for so long. */
     private static boolean keepsUp(RaftCore core, FollowerStatus follower) {
         return follower.matchIndex() >= core.commitIndex()
-                || follower.replicating() && LeaderBalancer.isCloseBehind(core, follower);
+                || follower.replicating() && ReplicaPeers.isCloseBehind(core, follower);
     }
 }

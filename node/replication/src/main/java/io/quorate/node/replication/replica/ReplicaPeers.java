@@ -2,6 +2,7 @@
 package io.quorate.node.replication.replica;
 
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.raft.FollowerStatus;
 import io.quorate.raft.Membership;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.TransferResult;
@@ -50,6 +51,19 @@ public final class ReplicaPeers {
     /** See {@link LeaderFitness#bestFollower}. */
     public Optional<NodeId> bestFollower(Predicate<NodeId> isWanted) {
         return replica.fitness().bestFollower(isWanted);
+    }
+
+    /** Whether a hand-over to this follower should succeed. One that fails refuses appends for an election timeout. */
+    public boolean canTakeOver(NodeId member) {
+        return replica.context().disk().isFit(member)
+                && core().followers().stream()
+                        .filter(follower -> follower.follower().equals(member))
+                        .anyMatch(follower -> follower.replicating() && isCloseBehind(core(), follower));
+    }
+
+    /** Writers wait while the target catches up. Under load a healthy follower always lacks some of the tail. */
+    public static boolean isCloseBehind(RaftCore core, FollowerStatus follower) {
+        return follower.matchIndex() >= Math.min(core.commitIndex(), core.tailStart() - 1);
     }
 
     /** Hands leadership to another voter; see {@link RaftCore#transferLeadership}. */

@@ -19,18 +19,22 @@ import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.server.features.Plugins;
 import io.quorate.node.virtual.CompactedTopic;
 import io.quorate.node.virtual.InspectedCluster;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.raft.RaftEvent;
+import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.PreVoteRequest;
 import io.quorate.v1.CheckStopRequest;
 import io.quorate.v1.CheckStopResponse;
 import io.quorate.v1.ClusterStatus;
 import io.quorate.v1.DescribeClusterResponse;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -160,16 +164,122 @@ class HealthOfBasesTest {
         topic.put("k1", "after");
     }
 
-    @ParameterizedTest(name = "node {0}")
-    @ValueSource(ints = {2, 3})
-    @DisplayName("does not get the lead from a drained node while another replica is whole:")
-    void notTheSuccessor(int damaged) {
+    @ParameterizedTest(name = "its disk is full, or else it lags: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("begins no hand-over while the whole replica could not take the lead:")
+    void unfitSuccessor(boolean isFull) {
+        CompactedTopic topic = compactedWithoutRepairs();
+        VirtualNode whole = cluster.node(1);
+        VirtualNode damaged = cluster.node(2);
+        List<RaftEvent> handOvers = handOversOf(topic, damaged);
+        damaged.kill();
+        inspected.restart(damaged);
+        losePack(topic, cluster.node(3));
+        makeLeader(topic, damaged);
+        handOvers.clear();
+
+        damaged.disk().corrupt(packOf(topic, damaged), 30_000, 0xff);
+        readAll(damaged);
+        if (isFull) {
+            whole.disk().leaveFree(VirtualCluster.DISK.criticalFreeBytes() / 2);
+        } else {
+            cluster.network().dropTo((to, message) -> to.equals(whole.id()) && hasEntries(topic, message));
+            topic.overwrite(100, 3);
+        }
+        cluster.run(30_000);
+        assertEquals(List.of(), handOvers);
+
+        whole.disk().leaveFree(100 * VirtualCluster.DISK.lowFreeBytes());
+        cluster.network().dropTo((to, message) -> false);
+        topic.await("the whole replica to lead", () -> topic.leader() == whole);
+    }
+
+    @Test
+    @DisplayName("gets the lead from the last whole replica, on a drained node, only after the repair")
+    void drainWaits() {
+        CompactedTopic topic = compactedWithoutRepairs();
+        VirtualNode whole = cluster.node(2);
+        List<RaftEvent> handOvers = handOversOf(topic, whole);
+        whole.kill();
+        inspected.restart(whole);
+        losePack(topic, cluster.node(3));
+        makeLeader(topic, cluster.node(1));
+        handOvers.clear();
+        cluster.node(1).disk().corrupt(packOf(topic, cluster.node(1)), 30_000, 0xff);
+        readAll(cluster.node(1));
+
+        cluster.change(new ClusterChange.DrainNode(2, false)).value();
+        topic.await("the whole replica to lead", () -> topic.leader() == whole);
+        cluster.run(30_000);
+
+        assertEquals(List.of(), handOvers);
+        CheckStopResponse answer = checkStop(2, true);
+        assertEquals(1, answer.getLeads());
+        assertTrue(answer.getFindings(0).getSentence().startsWith("table/0 would have no intact replica"));
+
+        cluster.network().drop((from, message) -> false);
+        topic.await("the drain", () -> topic.leader() != whole);
+        assertTrue(topic.base(topic.leader()).isWhole());
+    }
+
+    @ParameterizedTest(name = "all are damaged, or else none tells its state: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("holds up no drain unless the drained replica is known to be better:")
+    void drainEnds(boolean areAllDamaged) {
+        CompactedTopic topic = compactedWithoutRepairs();
+        VirtualNode drained = cluster.node(1);
+        losePack(topic, cluster.node(2));
+        losePack(topic, cluster.node(3));
+        if (areAllDamaged) {
+            makeLeader(topic, drained);
+            drained.disk().corrupt(packOf(topic, drained), 30_000, 0xff);
+            readAll(drained);
+        } else {
+            cluster.network().drop((from, message) -> message instanceof PeerMessage.OfBase);
+            makeLeader(topic, cluster.node(2));
+            makeLeader(topic, drained);
+        }
+
+        cluster.change(new ClusterChange.DrainNode(1, false)).value();
+
+        topic.await("the drain", () -> topic.leader() != drained);
+    }
+
+    /** Collects the hand-overs that the node begins, from its next start on. */
+    private static List<RaftEvent> handOversOf(CompactedTopic topic, VirtualNode node) {
+        List<RaftEvent> begun = new ArrayList<>();
+        node.observer = new ReplicaObserver() {
+            @Override
+            public void onRaftEvent(long groupId, RaftEvent event) {
+                if (groupId == topic.groupId && event instanceof RaftEvent.TransferStarted) {
+                    begun.add(event);
+                }
+            }
+        };
+        return begun;
+    }
+
+    private static boolean hasEntries(CompactedTopic topic, PeerMessage message) {
+        return message instanceof PeerMessage.ForGroup raft
+                && raft.groupId() == topic.groupId
+                && raft.message() instanceof AppendRequest append
+                && !append.entries().isEmpty();
+    }
+
+    @ParameterizedTest(name = "node {0}, the leader stops: {1}")
+    @CsvSource({"2, false", "3, false", "2, true", "3, true"})
+    @DisplayName("does not get the lead from a node that is drained or stops while another replica is whole:")
+    void notTheSuccessor(int damaged, boolean stops) {
         CompactedTopic topic = compactedWithoutRepairs();
         losePack(topic, cluster.node(damaged));
         makeLeader(topic, cluster.node(1));
         cluster.run(2 * VirtualCluster.HOUSEKEEPING_MILLIS);
 
-        cluster.change(new ClusterChange.DrainNode(1, false)).value();
+        if (stops) {
+            cluster.node(1).stop(() -> {});
+        } else {
+            cluster.change(new ClusterChange.DrainNode(1, false)).value();
+        }
 
         topic.await("another leader", () -> topic.leader() != cluster.node(1));
         assertEquals(5 - damaged, topic.leader().id().value());
