@@ -59,13 +59,6 @@ final class History implements AutoCloseable {
             .withSetting("segment.ms", "200")
             .withSetting("min.cleanable.dirty.ratio", "0");
 
-    /** The usual ticks would take much of the processor. Partitions still become idle after a second. */
-    private static final TestClusterConfig NODES = TestClusterConfig.ofNodes(3)
-            .withSetting("raft.tick_ms", "60")
-            .withSetting("raft.election_timeout_ticks", "10")
-            .withSetting("raft.quiesce_after_ticks", "16")
-            .withSetting("log.retention_check_interval_ms", "200");
-
     private enum Appending {
         PLAIN,
         COMMITTED,
@@ -77,7 +70,8 @@ final class History implements AutoCloseable {
     /** Whether the lasting topic has holes. */
     private final boolean compacts;
 
-    private final TestCluster cluster = TestCluster.start(NODES);
+    private final TestCluster cluster =
+            TestCluster.start(TestClusterConfig.ofNodes(3).withSetting("log.retention_check_interval_ms", "200"));
     private final List<Group> groups = Group.ofEachKind();
     /** Of all partitions that exist. */
     private final Map<TopicPartition, Long> ends = new TreeMap<>();
