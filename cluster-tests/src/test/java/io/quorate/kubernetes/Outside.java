@@ -12,7 +12,6 @@ import io.quorate.kafka.clients.Seen;
 import io.quorate.live.Pace;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,6 +19,7 @@ import java.util.Locale;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /**
  * A producer and a group's consumer of Kafka's C library, on a machine outside Kubernetes. That machine reaches only {@link #GATE}:
@@ -33,9 +33,19 @@ final class Outside {
 
     private static final int RECORDS_PER_SECOND = 50;
 
-    private final Path log;
+    /**
+     * The gateway ends a handshake if its node is down. Before version 2.2, the library takes that for a lasting error (its issue
+     * 4293), and reports it for a request that has waited for this connection. The library would go on, but kcat ends.
+     */
+    private static final String ENDED_HANDSHAKE =
+            "% ERROR: Consumer error: FindCoordinator response error: Local: SSL error";
+
+    private final Release release;
+    private final String consume;
+    private final Path consumersLog;
     private final Process producer;
-    private final Process consumer;
+    private Process consumer;
+    private Thread reader;
     private final AtomicInteger sent = new AtomicInteger();
     private final Queue<Seen> received = new ConcurrentLinkedQueue<>();
     private volatile boolean writing = true;
@@ -44,17 +54,17 @@ final class Outside {
     Outside(Release release, int port, String topic) throws IOException {
         release.quorate("topic create " + topic + " --partitions 3" + Release.PATIENTLY)
                 .succeeded();
-        log = release.file("logs/kcat");
+        this.release = release;
+        consumersLog = release.file("logs/kcat-consumer");
         // With -E, kcat leaves a lost connection to its library.
         String kcat = "exec nsenter --net=outside kcat -E -b log." + DOMAIN + ":" + port
                 + " -X security.protocol=SASL_SSL -X ssl.ca.location=log-ca.crt -X ssl.endpoint.identification.algorithm=https"
                 + " -X sasl.mechanism=PLAIN -X sasl.username=admin -X sasl.password=$(cat log.password)";
-        producer = start(release, kcat + " -P -K ' ' -X enable.idempotence=true -t " + topic);
-        consumer = start(
-                release, kcat + " -u -f '%p %o %k %s\\n' -X auto.offset.reset=earliest -G " + topic + " " + topic);
+        producer =
+                start(kcat + " -P -K ' ' -X enable.idempotence=true -t " + topic, release.file("logs/kcat-producer"));
+        consume = kcat + " -u -f '%p %o %k %s\\n' -X auto.offset.reset=earliest -G " + topic + " " + topic;
+        startConsumer();
         new Thread(this::write, "outside-writer").start();
-        new Thread(() -> consumer.inputReader(UTF_8).lines().map(Seen::parse).forEach(received::add), "outside-reader")
-                .start();
     }
 
     /** Starts a proxy that passes TLS through, as a gateway would for the release's routes, and gives the routes' hosts its address. */
@@ -83,10 +93,17 @@ final class Outside {
                 .succeeded();
     }
 
-    private Process start(Release release, String command) throws IOException {
+    private void startConsumer() throws IOException {
+        consumer = start(consume, consumersLog);
+        Stream<String> lines = consumer.inputReader(UTF_8).lines();
+        reader = new Thread(() -> lines.map(Seen::parse).forEach(received::add), "outside-reader");
+        reader.start();
+    }
+
+    private Process start(String command, Path log) throws IOException {
         return new ProcessBuilder("sh", "-c", command)
                 .directory(release.file("").toFile())
-                .redirectError(Redirect.appendTo(log.toFile()))
+                .redirectError(log.toFile())
                 .start();
     }
 
@@ -105,7 +122,12 @@ final class Outside {
     void awaitProgress() {
         int goal = Math.max(1, sent.get());
         Release.await("the consumer outside has " + goal + " records", () -> {
-            assertTrue(consumer.isAlive(), "the consumer outside has ended");
+            if (!consumer.isAlive()) {
+                String log = Files.readString(consumersLog);
+                assertTrue(log.contains(ENDED_HANDSHAKE), "the consumer outside has ended:\n" + log);
+                reader.join();
+                startConsumer();
+            }
             return Count.of(goal, List.copyOf(received)).lost() == 0;
         });
     }
