@@ -309,6 +309,13 @@ public final class RecoveryRun {
     private void believe(Plan plan) {
         Map<Long, Plan.Group> planned = new TreeMap<>();
         plan.groups().forEach(group -> planned.put(group.name().groupId(), group));
+        // A survivor's uncommitted entry may give a group's id to another topic. The clients' topic is then not in the
+        // plan.
+        planned.values().removeIf(group -> {
+            PartitionClients known = clients.get(group.name().groupId());
+            return known != null
+                    && !known.partition().toString().equals(group.name().label());
+        });
         Violation.require(
                 plan.groups().get(0).verdict() != Plan.Verdict.COMPLETE
                         || planned.keySet().containsAll(clients.keySet()),
