@@ -4,10 +4,14 @@ package io.quorate.architecture;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
@@ -22,7 +26,9 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -145,17 +151,13 @@ class ArchitectureTest {
                         noClasses()
                                 .that()
                                 .resideInAPackage("io.quorate.raft.log..")
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage("io.quorate.raft", "io.quorate.raft.message..")),
+                                .should(use("io.quorate.raft", "io.quorate.raft.message.."))),
                 rule(
                         "its messages know the vocabulary, not the core",
                         noClasses()
                                 .that()
                                 .resideInAPackage("io.quorate.raft.message..")
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAPackage("io.quorate.raft")));
+                                .should(use("io.quorate.raft"))));
     }
 
     @TestFactory
@@ -179,10 +181,8 @@ class ArchitectureTest {
                         noClasses()
                                 .that()
                                 .resideInAPackage("io.quorate.logstore.io..")
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage(
-                                        "io.quorate.logstore", "io.quorate.logstore.internal..", "io.quorate.raft..")),
+                                .should(use(
+                                        "io.quorate.logstore", "io.quorate.logstore.internal..", "io.quorate.raft.."))),
                 rule(
                         "its public signatures name no internal type",
                         classes()
@@ -196,9 +196,8 @@ class ArchitectureTest {
                         noClasses()
                                 .that()
                                 .resideInAPackage("io.quorate.logstore.internal..")
-                                .should()
-                                .dependOnClassesThat(resideInAnyPackage("io.quorate.logstore")
-                                        .and(not(describe("values", ArchitectureTest::isValue))))));
+                                .should(use(resideInAnyPackage("io.quorate.logstore")
+                                        .and(not(describe("values", ArchitectureTest::isValue)))))));
     }
 
     private static boolean isValue(JavaClass type) {
@@ -228,12 +227,7 @@ class ArchitectureTest {
         return IntStream.range(1, FLOORS.size())
                 .mapToObj(i -> rule(
                         FLOORS.get(i - 1) + " uses none of " + FLOORS.subList(i, FLOORS.size()),
-                        noClasses()
-                                .that()
-                                .resideInAPackage(FLOORS.get(i - 1))
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage(floors(i, FLOORS.size()))));
+                        noClasses().that().resideInAPackage(FLOORS.get(i - 1)).should(use(floors(i, FLOORS.size())))));
     }
 
     private static String[] floors(int from, int to) {
@@ -252,9 +246,7 @@ class ArchitectureTest {
                                 .resideInAPackage("io.quorate.node..")
                                 .and()
                                 .resideOutsideOfPackages(PROTOCOLS, HANDLERS, "io.quorate.node.server..")
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage("io.grpc..", "io.netty..", "org.eclipse.jetty..")),
+                                .should(use("io.grpc..", "io.netty..", "org.eclipse.jetty.."))),
                 rule(
                         "below the protocols, only the cluster's floor and the archive use protobuf, for what they store and ask",
                         noClasses()
@@ -266,9 +258,7 @@ class ArchitectureTest {
                                 // It only carries the figures that the services have written.
                                 .and()
                                 .doNotHaveSimpleName("ClusterView")
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage(GRPC_AND_PROTOBUF)),
+                                .should(use(GRPC_AND_PROTOBUF))),
                 rule(
                         "metadata, events and coordinators use protobuf in their codecs only",
                         noClasses()
@@ -289,11 +279,10 @@ class ArchitectureTest {
                                 // It only passes the node's report on to its codec.
                                 .and()
                                 .doNotHaveSimpleName("ConsumerGroups")
-                                .should()
                                 // The registry only keeps these messages for the archive.
-                                .dependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(GRPC_AND_PROTOBUF)
+                                .should(use(JavaClass.Predicates.resideInAnyPackage(GRPC_AND_PROTOBUF)
                                         .and(describe("are not StoredArchive or StoredRestore", type -> !type.getName()
-                                                .matches(".*\\.Stored(Archive|Restore).*"))))),
+                                                .matches(".*\\.Stored(Archive|Restore).*")))))),
                 rule(
                         "only the command line prints",
                         noClasses()
@@ -311,23 +300,17 @@ class ArchitectureTest {
         return Stream.of(
                 rule(
                         "no other module uses it, or Kafka's classes",
-                        noClasses()
-                                .that()
-                                .resideOutsideOfPackage(KAFKA)
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage(KAFKA, "org.apache.kafka..")),
+                        noClasses().that().resideOutsideOfPackage(KAFKA).should(use(KAFKA, "org.apache.kafka.."))),
                 rule(
                         "it uses only the lowest layer of kafka-clients, which changes least",
                         noClasses()
-                                .should()
-                                .dependOnClassesThat(resideInAnyPackage("org.apache.kafka..")
+                                .should(use(resideInAnyPackage("org.apache.kafka..")
                                         .and(not(resideInAnyPackage(
                                                 "org.apache.kafka.common",
                                                 "org.apache.kafka.common.message",
                                                 "org.apache.kafka.common.protocol..",
                                                 "org.apache.kafka.common.record.internal",
-                                                "org.apache.kafka.common.utils.."))))));
+                                                "org.apache.kafka.common.utils..")))))));
     }
 
     @Test
@@ -336,9 +319,7 @@ class ArchitectureTest {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("io.quorate.s3..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.quorate.s3..", "software.amazon..")
+                .should(use("io.quorate.s3..", "software.amazon.."))
                 .check(ProductionClasses.ALL);
     }
 
@@ -348,9 +329,7 @@ class ArchitectureTest {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("io.quorate.azure..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.quorate.azure..", "com.azure..", "reactor..")
+                .should(use("io.quorate.azure..", "com.azure..", "reactor.."))
                 .check(ProductionClasses.ALL);
     }
 
@@ -360,9 +339,7 @@ class ArchitectureTest {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("io.quorate.schemas..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.quorate.schemas..", "org.apache.avro..", "com.squareup..", "com.networknt..")
+                .should(use("io.quorate.schemas..", "org.apache.avro..", "com.squareup..", "com.networknt.."))
                 .check(ProductionClasses.ALL);
     }
 
@@ -470,9 +447,7 @@ class ArchitectureTest {
                                         HANDLERS,
                                         "io.quorate.node.protocol.http..",
                                         KAFKA)
-                                .should()
-                                .dependOnClassesThat()
-                                .haveFullyQualifiedName("io.quorate.raft.log.LogEntry")),
+                                .should(use(name("io.quorate.raft.log.LogEntry")))),
                 rule(
                         "only PartitionLog and its parts read a partition's entries, from memory or from the disk",
                         noClasses()
@@ -534,8 +509,7 @@ class ArchitectureTest {
                                         "io.quorate.node.cluster.report..",
                                         "io.quorate.node.cluster.events..",
                                         "io.quorate.node.*.status")
-                                .should()
-                                .dependOnClassesThat(describe("are live", ArchitectureTest::isLive))),
+                                .should(use(describe("are live", ArchitectureTest::isLive)))),
                 rule(
                         "replication hands no replica to other code; the registry and coordinators create their own",
                         noClasses()
@@ -548,9 +522,7 @@ class ArchitectureTest {
                         noClasses()
                                 .that()
                                 .resideOutsideOfPackage("io.quorate.node.replication..")
-                                .should()
-                                .dependOnClassesThat()
-                                .haveFullyQualifiedName("io.quorate.node.replication.partition.PartitionReplica")),
+                                .should(use(name("io.quorate.node.replication.partition.PartitionReplica")))),
                 rule(
                         "only the wiring and the placement open and close replicas; services use Partitions",
                         noClasses()
@@ -559,9 +531,7 @@ class ArchitectureTest {
                                         "io.quorate.node.replication..",
                                         "io.quorate.node",
                                         "io.quorate.node.cluster.placement")
-                                .should()
-                                .dependOnClassesThat()
-                                .haveSimpleName("LocalReplicas")),
+                                .should(use(simpleName("LocalReplicas")))),
                 rule(
                         "a method lists a log's segments once, because another thread rolls and trims them",
                         noClasses()
@@ -610,9 +580,7 @@ class ArchitectureTest {
                     noClasses()
                             .that()
                             .resideInAPackage(parent + "." + layers.get(i) + "..")
-                            .should()
-                            .dependOnClassesThat()
-                            .resideInAnyPackage(packages(parent, later)));
+                            .should(use(packages(parent, later))));
         });
     }
 
@@ -629,14 +597,12 @@ class ArchitectureTest {
                         noClasses()
                                 .that()
                                 .resideInAPackage("io.quorate.client..")
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage(
+                                .should(use(
                                         "io.quorate.node..",
                                         "io.quorate.raft..",
                                         "io.quorate.logstore..",
                                         "io.quorate.cli..",
-                                        "io.quorate.internal..")),
+                                        "io.quorate.internal.."))),
                 rule(
                         "its public signatures name no gRPC, protobuf, Guava, generated or internal type",
                         classes()
@@ -666,9 +632,7 @@ class ArchitectureTest {
                         noClasses()
                                 .that()
                                 .resideOutsideOfPackages("io.quorate.client.tracing", "io.quorate.node.server.traces")
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage("io.opentelemetry..", "io.quorate.client.tracing")),
+                                .should(use("io.opentelemetry..", "io.quorate.client.tracing"))),
                 rule(
                         "the wire codec knows bytes, not messages",
                         noClasses()
@@ -676,9 +640,7 @@ class ArchitectureTest {
                                 .resideInAPackage("io.quorate.wire..")
                                 .and()
                                 .doNotHaveSimpleName("Forwarding")
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAnyPackage("io.grpc..", "io.quorate.v1..", "io.quorate.internal.v1..")));
+                                .should(use("io.grpc..", "io.quorate.v1..", "io.quorate.internal.v1.."))));
     }
 
     @TestFactory
@@ -688,12 +650,7 @@ class ArchitectureTest {
                 .map(module -> "io.quorate." + module)
                 .map(module -> rule(
                         module,
-                        noClasses()
-                                .that()
-                                .resideOutsideOfPackage(module + "..")
-                                .should()
-                                .dependOnClassesThat()
-                                .resideInAPackage(module + ".internal..")));
+                        noClasses().that().resideOutsideOfPackage(module + "..").should(use(module + ".internal.."))));
     }
 
     /** The text of an error depends on the locale, and on the version of the library that reports it. */
@@ -741,6 +698,25 @@ class ArchitectureTest {
                                 .that(not(resideInAnyPackage("io.quorate.v1..", "io.quorate.internal.v1..")))
                                 .should()
                                 .haveSimpleNameEndingWith(suffix)));
+    }
+
+    private static ArchCondition<JavaClass> use(String... packages) {
+        return use(resideInAnyPackage(packages));
+    }
+
+    /** For {@code noClasses()}. ArchUnit's {@code dependOnClassesThat} is slow: it tests and records each single access. */
+    private static ArchCondition<JavaClass> use(DescribedPredicate<? super JavaClass> forbidden) {
+        Map<JavaClass, Boolean> isForbidden = new HashMap<>();
+        return new ArchCondition<>("use classes that %s", forbidden.getDescription()) {
+            @Override
+            public void check(JavaClass type, ConditionEvents events) {
+                for (Dependency used : type.getDirectDependenciesFromSelf()) {
+                    if (isForbidden.computeIfAbsent(used.getTargetClass(), forbidden::test)) {
+                        events.add(SimpleConditionEvent.satisfied(used, used.getDescription()));
+                    }
+                }
+            }
+        };
     }
 
     private static DynamicTest rule(String sentence, ArchRule rule) {
