@@ -111,6 +111,7 @@ public record ClusterSnapshot(
      * @param failures          by node: why its replica has failed
      * @param quarantined       by node: the damage of its log, and the progress of the repair
      * @param damagedBases      the live replicas whose base is not whole
+     * @param awaitedForBase    the nodes for which a damaged leader waits before it takes the archived base
      * @param highWatermark     first offset that is not yet committed; empty if no replica answered
      * @param moving            which replicas are on the move, as text; empty if none is
      * @param uncommittedMillis how long entries have waited at the leader while none was committed; 0 if none waits
@@ -130,6 +131,7 @@ public record ClusterSnapshot(
             Map<Integer, String> failures,
             Map<Integer, String> quarantined,
             List<Integer> damagedBases,
+            List<Integer> awaitedForBase,
             OptionalLong highWatermark,
             String moving,
             long uncommittedMillis,
@@ -667,6 +669,7 @@ public record ClusterSnapshot(
                     failures,
                     quarantined,
                     live.stream().filter(damaged::contains).toList(),
+                    damaged.contains(claim.leaderId()) ? leader.getCompaction().getAwaitedNodeIdsList() : List.of(),
                     leaderMark.isPresent() ? leaderMark : highestMark,
                     moving(partition),
                     leader.getUncommittedMs(),

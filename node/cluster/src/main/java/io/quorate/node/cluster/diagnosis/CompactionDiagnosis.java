@@ -167,7 +167,7 @@ public final class CompactionDiagnosis {
             case COMPACTION_OBSTACLE_DAMAGED ->
                 waits(
                         progress,
-                        "compaction waits, because a pack is damaged",
+                        "compaction waits, because a pack or manifest is damaged",
                         "bring back all replicas, so that the pack is copied from one of them; if none has it intact,"
                                 + " `quorate topic accept-loss` gives up the damaged part");
             case COMPACTION_OBSTACLE_NO_ARCHIVE ->

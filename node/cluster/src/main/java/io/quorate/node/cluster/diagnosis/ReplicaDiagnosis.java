@@ -18,6 +18,7 @@ import io.quorate.v1.DiskSpace;
 import io.quorate.v1.EventKind;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Finds the problems of one replica, and of its node, disk and clock. */
 final class ReplicaDiagnosis {
@@ -132,6 +133,15 @@ final class ReplicaDiagnosis {
     }
 
     static String afterDamagedBase(GroupView group, int node) {
+        List<Integer> awaited = group.awaitedForBase();
+        if (!awaited.isEmpty()) {
+            String gone = awaited.stream().map(String::valueOf).collect(Collectors.joining(","));
+            return "the leader waits for the replica on " + PartitionEvidence.names(awaited)
+                    + ", because the archive may have values that compaction has erased; bring that replica back; if it is"
+                    + " gone for good, `quorate topic accept-loss " + ShellWords.name(group.name(), "--gone " + gone)
+                    + "` ends the wait, and erased values may return until the next sweep; check the disk of node "
+                    + node;
+        }
         return "keep all replicas up, and wait for the repair from them or the archive, which may need compaction=on and"
                 + " take min.compaction.lag.ms; if no copy is intact, `quorate topic accept-loss "
                 + ShellWords.name(group.name()) + "` gives up the damaged part; check the disk of node " + node;

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.report;
 
 import io.quorate.internal.v1.LogReport;
+import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.api.TierStatus;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.Voters;
@@ -102,7 +103,7 @@ final class Census {
                 trouble = weakened(groupId, sound.get().raft());
             }
             if (facts.isPresent() && !facts.get().hasWholeBase()) {
-                trouble = trouble.or(() -> inBrief(groupId, texts)).map(Census::withDamagedBase);
+                trouble = trouble.or(() -> inBrief(groupId, texts)).map(this::withDamagedBase);
             }
             trouble.ifPresent(troubled::add);
         };
@@ -124,9 +125,13 @@ final class Census {
         });
     }
 
-    private static Group withDamagedBase(Group replica) {
+    private Group withDamagedBase(Group replica) {
         Group.Builder group = replica.toBuilder();
         group.getCompactionBuilder().setObstacle(CompactionObstacle.COMPACTION_OBSTACLE_DAMAGED);
+        node.reports()
+                .compaction(replica.getGroupId())
+                .filter(status -> status.obstacle() == CompactionStatus.Obstacle.DAMAGED)
+                .ifPresent(status -> group.getCompactionBuilder().addAllAwaitedNodeIds(status.awaitedNodes()));
         return group.build();
     }
 

@@ -102,6 +102,7 @@ public final class BaseKeeper {
     public void configure(TopicSettings topic) {
         settings = topic.compaction();
         tiering = topic.tiering();
+        loss.configure(topic);
         reserveRoom(compacts() && !local.isStopped());
     }
 
@@ -589,7 +590,11 @@ public final class BaseKeeper {
                 manifest.packs().stream().mapToLong(Pack::undecodableBatches).sum(),
                 manifest.packs().stream().mapToLong(Pack::tombstones).sum(),
                 shown,
-                awaited.stream().map(member -> MemberId.node(member).value()).toList(),
+                shown == Obstacle.DAMAGED
+                        ? loss.awaited()
+                        : awaited.stream()
+                                .map(member -> MemberId.node(member).value())
+                                .toList(),
                 leads() ? obstacleSinceMillis : 0);
     }
 }

@@ -6,6 +6,8 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.archive.ArchivedObject;
 import io.quorate.node.replication.archive.ObjectReading;
@@ -61,6 +63,15 @@ final class BaseLoss {
     /** The nodes that an operator has declared gone during the present repair. */
     private Set<Integer> gone = Set.of();
 
+    /** The nodes for which the last attempt has left the archived base alone. */
+    private List<Integer> awaited = List.of();
+
+    /** Whether the topic's settings show that it is or was compacted. True until they are known. */
+    private boolean isSetToCompact = true;
+
+    /** Whether compaction has made one of the packs that a lost base has left. Empty until they are read. */
+    private Optional<Boolean> hasCompactedRemains = Optional.empty();
+
     private boolean isVerifying;
 
     /** The packs of the archive that were read for the present repair. */
@@ -71,6 +82,15 @@ final class BaseLoss {
         this.node = node;
         this.local = local;
         this.members = members;
+    }
+
+    void configure(TopicSettings topic) {
+        isSetToCompact = topic.asksForCompaction() || topic.given().containsKey(TopicSetting.COMPACTION.name());
+    }
+
+    /** The nodes that must answer, or be declared gone, before this leader takes the archived base. */
+    List<Integer> awaited() {
+        return awaited;
     }
 
     void onNobodySent(String file, Set<NodeId> answered) {
@@ -102,6 +122,10 @@ final class BaseLoss {
     void housekeep() {
         if (replica.base().isWhole()) {
             gone = Set.of();
+        }
+        if (replica.base().isWhole() || !replica.isReadyLeader()) {
+            awaited = List.of();
+            hasCompactedRemains = Optional.empty();
         }
         Request request = waiting;
         if (request == null || (local.isInUse() && !local.isFree())) {
@@ -155,7 +179,13 @@ final class BaseLoss {
 
     /** Only on a leader whose files are free, when no member can mend its base or take the lead now. */
     void takeFromArchive() {
-        mendedByArchive().filter(mended -> !isVerifying).ifPresent(mended -> {
+        Optional<Manifest> found = mendedByArchive();
+        if (replica.base().isLost() && !awaited.isEmpty() && hasCompactedRemains.isEmpty()) {
+            // The wait may turn out to be needless, so the status does not name it yet.
+            awaited = List.of();
+            readRemains();
+        }
+        found.filter(mended -> !isVerifying).ifPresent(mended -> {
             List<Pack> packs = standIns(mended);
             if (packs.equals(verified)) {
                 take(mended);
@@ -180,6 +210,18 @@ final class BaseLoss {
         });
     }
 
+    private void readRemains() {
+        Consumer<Boolean> then = isCompacted -> {
+            hasCompactedRemains = Optional.of(isCompacted);
+            local.release();
+        };
+        local.claim();
+        local.offload(
+                () -> !Salvage.packsOn(local.shelf()).stream().allMatch(Pack::isVerbatim),
+                then,
+                fault -> then.accept(true));
+    }
+
     private BucketShelf folder() {
         Archive archive = node.archive.orElseThrow();
         return new BucketShelf(
@@ -199,6 +241,7 @@ final class BaseLoss {
 
     private Optional<Manifest> mendedByArchive() {
         long groupId = replica.name().groupId();
+        awaited = List.of();
         return node.archivedBase(groupId)
                 .flatMap(this::mendedBy)
                 .filter(mended -> !node.archive.orElseThrow().isAnyFlawed(groupId, standIns(mended)));
@@ -234,15 +277,31 @@ final class BaseLoss {
                     .isPresent();
             return Optional.of((keepsSnapshot ? own : own.withoutSnapshot()).withPlaces(copies));
         }
-        return Optional.of(archived).filter(whole -> whole.floor() >= held.floor() && !awaitsMember(whole));
+        if (archived.floor() < held.floor()) {
+            return Optional.empty();
+        }
+        awaited = nodesBefore(archived);
+        return Optional.of(archived).filter(whole -> awaited.isEmpty());
     }
 
     /** The archived base may be compacted less far, and would bring erased values back. So a silent member comes first. */
-    private boolean awaitsMember(Manifest archived) {
-        boolean hasErased = Archive.isCompactedFurther(replica.base().manifest(), archived);
+    private List<Integer> nodesBefore(Manifest archived) {
+        HeldBase held = replica.base();
+        boolean mayHaveErased =
+                held.isLost() ? mayHaveBeenCompacted(archived) : Archive.isCompactedFurther(held.manifest(), archived);
         return members.others().stream()
                 .filter(member -> !gone.contains(MemberId.node(member).value()))
-                .anyMatch(member -> members.statusOf(member).isEmpty() ? hasErased : members.mayHaveAllRecords(member));
+                .filter(member -> !(held.isLost() && members.isReplaced(member)))
+                .filter(member ->
+                        members.statusOf(member).isEmpty() ? mayHaveErased : members.mayHaveAllRecords(member))
+                .map(member -> MemberId.node(member).value())
+                .distinct()
+                .toList();
+    }
+
+    /** No sign is enough alone: settings can be unset, packs can be lost too, and the archive can be behind. */
+    private boolean mayHaveBeenCompacted(Manifest archived) {
+        return isSetToCompact || hasCompactedRemains.orElse(true) || archived.sweptOffset() > 0;
     }
 
     private void giveUp(Consumer<Result<LostRecords>> answer) {

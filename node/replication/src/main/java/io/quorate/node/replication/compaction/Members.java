@@ -4,6 +4,7 @@ package io.quorate.node.replication.compaction;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.PeerMessage.BaseId;
@@ -79,6 +80,13 @@ final class Members {
 
     List<NodeId> others() {
         return replica.core().membership().others(replica.core().self());
+    }
+
+    /** Whether the member's node has joined again as a new member. The old one never answers, and stays until that has a base. */
+    boolean isReplaced(NodeId member) {
+        return others().stream()
+                .anyMatch(other -> MemberId.node(other).equals(MemberId.node(member))
+                        && MemberId.tenure(other) > MemberId.tenure(member));
     }
 
     void hear(NodeId member, BaseStatus status) {

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.archive;
+
+import static io.quorate.node.virtual.CompactedTopic.TABLE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.diagnosis.Evidence;
+import io.quorate.node.cluster.diagnosis.Finding;
+import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
+import io.quorate.node.cluster.report.ViewCodec;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.server.features.Plugins;
+import io.quorate.node.virtual.ArchivedCluster;
+import io.quorate.node.virtual.CompactedTopic;
+import io.quorate.node.virtual.InspectedCluster;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.v1.ClusterStatus;
+import io.quorate.v1.DescribeClusterResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** In each story, node 3 is the only intact replica, and is down. */
+@DisplayName("A damaged leader whose archive may have an older base")
+class OlderArchivedBaseTest {
+    private static final String SECRET = "a value to erase";
+    private static final long MAX_LAG_MILLIS = 180_000;
+    private static final TopicSettings.Change OFF = TopicSettings.Change.NONE.with(TopicSetting.COMPACTION, "off");
+    private static final TopicSettings.Change UNSET =
+            TopicSettings.Change.NONE.without(TopicSetting.COMPACTION).without(TopicSetting.CLEANUP_POLICY);
+
+    private final ArchivedCluster archived = ArchivedCluster.stopped(3);
+    private final VirtualCluster cluster = archived.cluster;
+    private final InspectedCluster inspected = new InspectedCluster(cluster, "1");
+    private final VirtualNode intact = cluster.node(3);
+    private CompactedTopic topic;
+
+    /** Tiering gives the archive a base with all records, which the replicas then fetch back. */
+    @BeforeEach
+    void archiveAllRecords() {
+        archived.awaitReceipt();
+        topic = new CompactedTopic(
+                cluster,
+                TopicSettings.DEFAULT
+                        .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
+                        .with(TopicSetting.LOCAL_RETENTION_MS, 0L)
+                        .with(TopicSetting.SEGMENT_MS, 1_000L)
+                        .with(TopicSetting.DELETE_RETENTION_MS, 0L)
+                        .with(TopicSetting.MAX_COMPACTION_LAG_MS, MAX_LAG_MILLIS)
+                        .with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.0));
+        topic.put("deleted", SECRET);
+        topic.put("deleted", null);
+        topic.overwrite(20, 2);
+        awaitBases("all records to leave", base -> base.floor() == topic.nextOffset() && base.remoteBytes() > 0);
+        alter(TopicSettings.Change.NONE.with(TopicSetting.REMOTE_STORAGE_ENABLE, false));
+        awaitBases("all packs to be local", base -> base.remoteBytes() == 0);
+    }
+
+    @Test
+    @DisplayName("waits for a silent replica if its manifest is lost, and says so")
+    void lostManifest() {
+        compactWithoutArchive();
+        loseFiles(Manifest.SUFFIX);
+
+        assertWaitsUntilItReturns();
+    }
+
+    @Test
+    @DisplayName("waits if all files are lost, and only the settings tell of compaction")
+    void switchedOff() {
+        compactWithoutArchive();
+        alter(OFF);
+        loseFiles("");
+
+        assertWaitsUntilItReturns();
+    }
+
+    @Test
+    @DisplayName("waits if only the remaining packs tell of compaction")
+    void settingsUnset() {
+        compactWithoutArchive();
+        alter(UNSET);
+        loseFiles(Manifest.SUFFIX);
+
+        assertWaitsUntilItReturns();
+    }
+
+    @Test
+    @DisplayName("waits if only the archive tells of compaction")
+    void sweptInArchive() {
+        compact();
+        topic.await(
+                "an archived sweep",
+                () -> archived.log(topic.groupId).newestManifest().base().sweptOffset() > 0);
+        alter(UNSET);
+        loseFiles("");
+
+        assertWaitsUntilItReturns();
+    }
+
+    @Test
+    @DisplayName("does not wait if the topic was never compacted")
+    void neverCompacted() {
+        loseFiles(Manifest.SUFFIX);
+
+        awaitRepair();
+        assertEquals(topic.nextOffset(), topic.rows(topic.leader()).size());
+    }
+
+    @Test
+    @DisplayName("does not wait for the lost disk of a node that is readmitted")
+    void readmitted() {
+        compactWithoutArchive();
+        loseFiles(Manifest.SUFFIX);
+        assertWaits();
+
+        intact.loseDisk();
+        inspected.restart(intact);
+        cluster.run(5_000);
+        cluster.change(new ClusterChange.ReadmitNode(3)).value();
+
+        awaitRepair();
+    }
+
+    @ParameterizedTest(name = "compaction is on: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("takes that base if the node is declared gone. Deleted keys stay so, and a sweep erases them again;")
+    void gone(boolean isOn) {
+        compactWithoutArchive();
+        if (!isOn) {
+            alter(OFF);
+        }
+        loseFiles(Manifest.SUFFIX);
+        assertWaits();
+
+        List<Result<LostRecords>> answers = new ArrayList<>();
+        topic.leader().api().acceptLoss(TABLE, Set.of(3), answers::add);
+        topic.await("an answer", () -> !answers.isEmpty());
+        String refusal = VirtualCluster.refusalOf(answers.get(0)).message();
+        assertTrue(refusal.contains("the archive has the records"), refusal);
+        awaitRepair();
+
+        if (!isOn) {
+            assertTrue(servesSecret());
+            alter(TopicSettings.DEFAULT.compacted().asChange());
+        }
+        topic.awaitCompacted();
+        topic.assertEqualTables();
+        assertFalse(servesSecret());
+        cluster.run(MAX_LAG_MILLIS);
+        cluster.running().forEach(node -> assertEquals(List.of(), CompactedTopic.filesWith(node, SECRET)));
+    }
+
+    @Test
+    @DisplayName("is named by the status, with the node that it waits for")
+    void status() {
+        compactWithoutArchive();
+        intact.kill();
+        cluster.lastingLeader(TABLE);
+        Path pack = topic.baseDirectory()
+                .resolve(topic.base(topic.leader()).manifest().packs().get(0).name());
+        ReadSpec own =
+                new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LOCAL);
+        cluster.running().forEach(node -> node.disk().corrupt(pack, 10_000, 0xff));
+        cluster.running().forEach(node -> cluster.read(node, TABLE, own));
+        archived.bucket.trouble = null;
+        assertWaits();
+
+        ClusterStatus status =
+                inspected.<ClusterStatus>ask(inspected.inspector::status).value();
+        assertTrue(status.getFindingsList().stream().anyMatch(found -> namesWait(found.getRemedy())), status::toString);
+    }
+
+    private void alter(TopicSettings.Change change) {
+        cluster.alter(TABLE.topic(), change, 0).value();
+    }
+
+    private void awaitBases(String what, Predicate<Manifest> condition) {
+        topic.await(what, () -> cluster.running().stream()
+                .map(topic::base)
+                .allMatch(held -> held.isWhole() && held.floor() > 0 && condition.test(held.manifest())));
+    }
+
+    private void awaitRepair() {
+        awaitBases("the repair", base -> true);
+        cluster.run(2_000);
+        topic.assertEqualTables();
+    }
+
+    private void compact() {
+        alter(TopicSettings.DEFAULT.compacted().asChange());
+        awaitBases("the tombstone to go", base -> base.horizon() > 0 && base.sweptOffset() == topic.nextOffset());
+    }
+
+    private void compactWithoutArchive() {
+        archived.bucket.trouble = ArchiveTrouble.Kind.ABSENT;
+        compact();
+    }
+
+    /** Nodes 1 and 2 come back without these files of their bases. */
+    private void loseFiles(String suffix) {
+        cluster.run(2_000);
+        cluster.all().forEach(VirtualNode::kill);
+        archived.bucket.trouble = null;
+        for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
+            node.disk().list(topic.baseDirectory()).stream()
+                    .filter(file -> file.endsWith(suffix))
+                    .forEach(file -> node.disk().lose(topic.baseDirectory().resolve(file)));
+            inspected.restart(node);
+        }
+    }
+
+    private void assertWaits() {
+        cluster.run(30_000);
+        assertFalse(topic.base(topic.leader()).isWhole(), "the leader has taken the archived base");
+
+        Map<Integer, DescribeClusterResponse> views = new TreeMap<>();
+        cluster.running()
+                .forEach(node -> views.put(
+                        node.id().value(), ViewCodec.toProto(node.api().view(), "1", "")));
+        List<Finding> findings = TopicDiagnosis.of(
+                        new Evidence(views, Map.of(), Set.of(), Plugins.DIAGNOSES), TABLE.topic(), OptionalInt.of(0))
+                .get(0)
+                .findings();
+        assertTrue(findings.stream().map(Finding::next).anyMatch(this::namesWait), findings::toString);
+    }
+
+    private boolean namesWait(String remedy) {
+        return remedy.contains("the leader waits for the replica on node 3")
+                && remedy.contains("`quorate topic accept-loss table/0 --gone 3`");
+    }
+
+    private void assertWaitsUntilItReturns() {
+        assertWaits();
+        inspected.restart(intact);
+        awaitRepair();
+        assertEquals(20, topic.rows(topic.leader()).size());
+    }
+
+    private boolean servesSecret() {
+        return topic.rows(topic.leader()).stream().anyMatch(row -> SECRET.equals(row.value()));
+    }
+}
