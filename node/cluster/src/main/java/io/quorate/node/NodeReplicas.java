@@ -108,8 +108,7 @@ final class NodeReplicas {
         newerCopies =
                 new NewerCopies(loop, seams.filesExecutor(), storage.givenUp, member.warnings, groupId -> registry()
                         .nameOf(groupId));
-        ReplicaObserver reports = new BothObservers(events.observer(), newerCopies);
-        ReplicaObserver observer = new BothObservers(seams.observer(), new BothObservers(reports, guards));
+        ReplicaObserver observer = new BothObservers(seams.observer(), new BothObservers(events.observer(), guards));
 
         DiskSpace space = new DiskSpace(
                 self,
@@ -209,6 +208,7 @@ final class NodeReplicas {
                 seams.prng().split(),
                 space,
                 storage.directories,
+                storage.givenUp,
                 locator,
                 this::isOn,
                 observer,

@@ -124,12 +124,6 @@ public record BothObservers(ReplicaObserver first, ReplicaObserver second) imple
     }
 
     @Override
-    public void onReplacedAtBreak(long groupId) {
-        first.onReplacedAtBreak(groupId);
-        second.onReplacedAtBreak(groupId);
-    }
-
-    @Override
     public void onLossAccepted(long groupId, LostRecords lost) {
         first.onLossAccepted(groupId, lost);
         second.onLossAccepted(groupId, lost);

@@ -4,28 +4,19 @@ package io.quorate.node.cluster.recovery;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.NodeWarnings;
 import io.quorate.node.replication.disk.GivenUpMarks;
-import io.quorate.node.replication.disk.GivenUpMarks.Mark;
-import io.quorate.node.replication.group.BreakCut;
-import io.quorate.node.replication.group.Contradiction;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.seam.GuardedLoop;
-import io.quorate.raft.RaftEvent;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongFunction;
-import java.util.stream.Stream;
 
 /**
  * Warns if a restore or a recovery has gone on from older copies of a partition than the one on this node. The warning of a
- * copy that is gone lasts until an operator deletes its {@linkplain GivenUpMarks mark} or its topic. The cut does not wait for
- * its mark, so a crash between the two loses the warning. Event loop only.
+ * copy that is gone lasts until an operator deletes its {@linkplain GivenUpMarks mark} or its topic. Event loop only.
  */
-public final class NewerCopies implements ReplicaObserver {
+public final class NewerCopies {
     private static final String GIVEN_UP_WARNING = "newer copies, given up";
     private static final String REPLACED_WARNING = "newer copies, perhaps replaced";
     private static final String UNUSED_WARNING = "newer copies, unused";
@@ -36,10 +27,6 @@ public final class NewerCopies implements ReplicaObserver {
     private final GivenUpMarks files;
     private final NodeWarnings warnings;
     private final LongFunction<Optional<GroupName>> partitions;
-    private final Set<Mark> unsaved = new LinkedHashSet<>();
-
-    /** The marks on the disk, when it was last listed. */
-    private List<Mark> saved = List.of();
 
     private boolean isListed;
     private boolean isSaving;
@@ -60,30 +47,6 @@ public final class NewerCopies implements ReplicaObserver {
         this.partitions = partitions;
     }
 
-    @Override
-    public void onCutAtBreak(long groupId, BreakCut cut) {
-        note(new Mark(groupId, true));
-    }
-
-    @Override
-    public void onRaftEvent(long groupId, RaftEvent event) {
-        if (event instanceof RaftEvent.HistoryContradicted found && new Contradiction(found).isAcrossBreak()) {
-            note(new Mark(groupId, true));
-        }
-    }
-
-    @Override
-    public void onReplacedAtBreak(long groupId) {
-        note(new Mark(groupId, false));
-    }
-
-    private void note(Mark mark) {
-        if (mark.groupId() != GroupName.METADATA.groupId()) {
-            unsaved.add(mark);
-            saveAndList();
-        }
-    }
-
     /**
      * Updates the warnings. Call it regularly, while the registry is current: a warning for each cut would fill the log.
      *
@@ -92,7 +55,7 @@ public final class NewerCopies implements ReplicaObserver {
     public void warn(List<Long> unused) {
         warnOfMarks();
         update(UNUSED_WARNING, unused.stream().map(this::nameWithId).toList(), DirectoryAdvice::newerCopiesUnused);
-        if (!isListed || !saved.isEmpty() || !unsaved.isEmpty()) {
+        if (!isListed || !files.known().isEmpty()) {
             saveAndList();
         }
     }
@@ -111,7 +74,7 @@ public final class NewerCopies implements ReplicaObserver {
     }
 
     private List<String> marked(boolean isCut) {
-        return Stream.concat(saved.stream(), unsaved.stream())
+        return files.known().stream()
                 .filter(mark -> mark.isCut() == isCut)
                 .flatMap(mark -> partitions.apply(mark.groupId()).stream())
                 .map(GroupName::label)
@@ -133,41 +96,34 @@ public final class NewerCopies implements ReplicaObserver {
             return;
         }
         isSaving = true;
-        List<Mark> fresh = List.copyOf(unsaved);
         loop.offload(
                 executor,
                 () -> {
-                    files.add(fresh);
-                    return files.list();
+                    files.saveAndList();
+                    return true;
                 },
-                found -> {
+                done -> {
                     isSaving = false;
                     warnings.clear(DISK_WARNING);
-                    saved = found;
-                    fresh.forEach(unsaved::remove);
                     if (!isListed) {
                         isListed = true;
                         warnOfMarks();
                     }
-                    if (unsaved.isEmpty()) {
-                        onClosed.run();
-                    } else {
-                        saveAndList();
-                    }
+                    onClosed.run();
                 },
                 fault -> {
                     isSaving = false;
                     warnings.raise(
                             DISK_WARNING,
                             fault.getMessage()
-                                    + "; the node tries again, and may meanwhile forget to warn of lost records");
+                                    + "; the node tries again, and may meanwhile not warn of all lost records");
                     onClosed.run();
                 });
     }
 
     /** Makes a last attempt to save the marks. Call it once, when the replicas are closed and {@link #warn} is over. */
     public void close(Runnable then) {
-        if (isSaving || !unsaved.isEmpty()) {
+        if (isSaving || !files.known().isEmpty()) {
             onClosed = then;
             saveAndList();
         } else {

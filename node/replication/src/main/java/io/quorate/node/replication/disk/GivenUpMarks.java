@@ -3,9 +3,13 @@ package io.quorate.node.replication.disk;
 
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
+import io.quorate.node.replication.group.GroupName;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -19,7 +23,10 @@ import java.util.regex.Pattern;
  * </pre>
  *
  * <p>Only a warning depends on these files, and only an operator deletes them. Releases that do not know the directory ignore it.
- * All calls block, and throw a {@link StorageException} if the disk fails or is full.
+ *
+ * <p>A replica calls {@link #note} when it decides to give way, and {@link #saveBeforeCut} in the task that changes its log. So no
+ * crash leaves a changed log without its mark. Any thread may call. Calls that block throw a {@link StorageException} if the disk
+ * fails or is full.
  */
 public final class GivenUpMarks {
     private static final Pattern NAME = Pattern.compile("([0-9]{1,18})\\.(cut|replaced)");
@@ -30,6 +37,10 @@ public final class GivenUpMarks {
     private final Disk disk;
     private final Path directory;
 
+    // The sets have their own locks, because that of this object is held while the disk works.
+    private final Set<Mark> unsaved = Collections.synchronizedSet(new LinkedHashSet<>());
+    private final Set<Mark> known = Collections.synchronizedSet(new LinkedHashSet<>());
+
     public GivenUpMarks(Disk disk, Path dataDirectory) {
         this.disk = disk;
         this.directory = dataDirectory.resolve("given-up");
@@ -39,7 +50,35 @@ public final class GivenUpMarks {
         return directory;
     }
 
-    public List<Mark> list() {
+    /** Adds a mark in memory, unless it is for the registry. Does not block. */
+    public void note(Mark mark) {
+        if (mark.groupId() != GroupName.METADATA.groupId()) {
+            unsaved.add(mark);
+            known.add(mark);
+        }
+    }
+
+    /** The marks that the last {@link #saveAndList} has found, and those that were noted since. Does not block. */
+    public List<Mark> known() {
+        return List.copyOf(known);
+    }
+
+    /** Makes the group's marks durable. Blocks only if it has an unsaved one. */
+    public void saveBeforeCut(long groupId) {
+        if (unsaved.contains(new Mark(groupId, true)) || unsaved.contains(new Mark(groupId, false))) {
+            save();
+        }
+    }
+
+    /** Makes all marks durable, and forgets those that an operator has deleted. Blocks. */
+    public synchronized void saveAndList() {
+        save();
+        Set<Mark> found = new LinkedHashSet<>(list());
+        known.addAll(found);
+        known.removeIf(mark -> !found.contains(mark) && !unsaved.contains(mark));
+    }
+
+    private List<Mark> list() {
         try {
             return disk.list(directory).stream()
                     .map(NAME::matcher)
@@ -52,8 +91,8 @@ public final class GivenUpMarks {
         }
     }
 
-    /** Durably adds the marks that are missing. */
-    public void add(List<Mark> marks) {
+    private synchronized void save() {
+        List<Mark> marks = List.copyOf(unsaved);
         if (marks.isEmpty()) {
             return;
         }
@@ -66,6 +105,7 @@ public final class GivenUpMarks {
                 }
             }
             disk.forceDirectory(directory);
+            marks.forEach(unsaved::remove);
         } catch (IOException e) {
             throw StorageException.of(directory, "cannot be written", e);
         }

@@ -48,6 +48,9 @@ public final class GroupCommit {
     public interface Target {
         LogStore store();
 
+        /** Runs on the writing thread before the log is cut or replaced. A {@link StorageException} counts as one of that write. */
+        default void beforeCut() {}
+
         /** Every persist up to {@code sequence} is durable. */
         void onPersisted(long sequence);
 

@@ -73,6 +73,10 @@ final class LogShare {
                     append(entries);
                     written = next;
                     persist.hardState().ifPresent(store::putHardState);
+                    if (persist.replacement().isPresent()
+                            || persist.truncateFrom().isPresent()) {
+                        target.beforeCut();
+                    }
                     persist.replacement().map(GroupLog::toStored).ifPresent(store::resetTo);
                     persist.truncateFrom().ifPresent(store::truncateSuffix);
                 }

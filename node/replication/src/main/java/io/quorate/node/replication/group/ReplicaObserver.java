@@ -88,9 +88,6 @@ public interface ReplicaObserver {
         onRaftEvent(groupId, cut.event());
     }
 
-    /** A log from before a break gives way to a snapshot or a repair from beyond it. It may have had further records. */
-    default void onReplacedAtBreak(long groupId) {}
-
     /** The node's disk has not answered for too long, or answers again. */
     default void onDiskStalled(boolean stalled) {}
 

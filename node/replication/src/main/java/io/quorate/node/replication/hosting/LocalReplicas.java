@@ -195,7 +195,10 @@ public final class LocalReplicas {
             openingOrClosing++;
             hosted.stop(
                     PartitionRefusals.opening(slot.wanted.name()),
-                    () -> load(slot, () -> directories.contradicted().add(groupId, term)));
+                    () -> load(slot, () -> {
+                        context.givenUp().saveBeforeCut(groupId);
+                        directories.contradicted().add(groupId, term);
+                    }));
         });
     }
 

@@ -6,6 +6,7 @@ import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.disk.DiskWatch;
+import io.quorate.node.replication.disk.GivenUpMarks;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -71,6 +72,7 @@ public final class ReplicaHost {
             Prng prng,
             DiskSpace space,
             GroupDirectories directories,
+            GivenUpMarks givenUp,
             LeaderLocator locator,
             Features features,
             ReplicaObserver observer,
@@ -106,6 +108,7 @@ public final class ReplicaHost {
                 observer,
                 features,
                 new ReadTurns(settings.maxBatchBytes()),
+                givenUp,
                 archive);
         replicas = new LocalReplicas(context, directories, threads.files(), prng);
         replicas.campaigns().includeRegistry(registry);

@@ -63,6 +63,7 @@ public final class NodeRepairs implements RepairDesk.Maker {
                 context.transport(),
                 context.backgroundExecutor(),
                 context.observer(),
+                context.givenUp(),
                 queue,
                 log,
                 () -> sources(context.self(), context.locator(), replica),

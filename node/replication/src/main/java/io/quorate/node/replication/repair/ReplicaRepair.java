@@ -9,6 +9,7 @@ import io.quorate.node.api.Breaks;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.replication.disk.GivenUpMarks;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionReplica;
@@ -91,7 +92,7 @@ final class ReplicaRepair {
     private final NodeId self;
     private final GuardedLoop loop;
     private final Transport transport;
-    private final ReplicaObserver observer;
+    private final GivenUpMarks marks;
     private final RepairQueue queue;
     private final GroupName name;
     private final DamagedLog log;
@@ -149,6 +150,7 @@ final class ReplicaRepair {
             Transport transport,
             Executor backgroundExecutor,
             ReplicaObserver observer,
+            GivenUpMarks marks,
             RepairQueue queue,
             DamagedLog log,
             Supplier<List<NodeId>> sources,
@@ -156,7 +158,7 @@ final class ReplicaRepair {
         this.self = self;
         this.loop = loop;
         this.transport = transport;
-        this.observer = observer;
+        this.marks = marks;
         this.queue = queue;
         this.name = log.name();
         this.log = log;
@@ -552,7 +554,7 @@ final class ReplicaRepair {
     /** Raft takes the end of this log for uncommitted, but it may have been acknowledged before a restore or a recovery. */
     private void noteReplacement(EntryId committed) {
         if (Breaks.lieBetween(log.store().losses().lastKnownTerm(), committed.term())) {
-            observer.onReplacedAtBreak(name.groupId());
+            marks.note(new GivenUpMarks.Mark(name.groupId(), false));
         }
     }
 
@@ -568,6 +570,7 @@ final class ReplicaRepair {
         LOG.info("{} on {}: {}", name, self, what);
         onDisk(
                 () -> {
+                    marks.saveBeforeCut(name.groupId());
                     try {
                         mending.run();
                         return "";

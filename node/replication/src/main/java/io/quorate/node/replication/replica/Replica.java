@@ -7,6 +7,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.replication.base.HeldBase;
+import io.quorate.node.replication.disk.GivenUpMarks.Mark;
 import io.quorate.node.replication.disk.GroupCommit;
 import io.quorate.node.replication.group.BreakCut;
 import io.quorate.node.replication.group.Contradiction;
@@ -360,9 +361,10 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
                 if (mayBeReplaced != null
                         && Breaks.lieBetween(
                                 mayBeReplaced.term(), core.lastEntry().term())) {
-                    context.observer().onReplacedAtBreak(name.groupId());
+                    context.givenUp().note(new Mark(name.groupId(), false));
                 }
                 if (cut != null) {
+                    context.givenUp().note(new Mark(name.groupId(), true));
                     untoldCut = cut;
                 }
                 if (!core.hasOutputs()) {
@@ -479,7 +481,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         if (event instanceof RaftEvent.TransferAborted) {
             listener.onLeaderSettled();
         } else if (event instanceof RaftEvent.HistoryContradicted contradicted) {
-            health.onContradicted(new Contradiction(contradicted));
+            Contradiction contradiction = new Contradiction(contradicted);
+            if (contradiction.isAcrossBreak()) {
+                context.givenUp().note(new Mark(name.groupId(), true));
+            }
+            health.onContradicted(contradiction);
         }
     }
 
@@ -574,6 +580,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
 
     public BaseState baseState() {
         return baseState;
+    }
+
+    @Override
+    public void beforeCut() {
+        context.givenUp().saveBeforeCut(name.groupId());
     }
 
     @Override

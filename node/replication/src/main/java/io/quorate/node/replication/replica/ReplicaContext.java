@@ -8,6 +8,7 @@ import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.PackCache;
 import io.quorate.node.replication.bucket.TieredShelf;
 import io.quorate.node.replication.disk.DiskWatch;
+import io.quorate.node.replication.disk.GivenUpMarks;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.LeaderLocator;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -45,6 +46,7 @@ import java.util.function.Consumer;
  * @param observer gets the events of the replicas
  * @param features the formats that all nodes understand, and that may therefore be stored and sent
  * @param readTurns limits how many readers use the disk at once
+ * @param givenUp marks the copies that give way to another history
  * @param archive empty unless the node has an archive
  */
 public record ReplicaContext(
@@ -66,6 +68,7 @@ public record ReplicaContext(
         ReplicaObserver observer,
         Features features,
         ReadTurns readTurns,
+        GivenUpMarks givenUp,
         Optional<ArchiveAccess> archive) {
 
     /**
@@ -121,6 +124,7 @@ public record ReplicaContext(
                 observer,
                 features,
                 readTurns,
+                givenUp,
                 archive);
     }
 }

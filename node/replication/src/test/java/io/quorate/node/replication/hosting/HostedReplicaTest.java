@@ -16,6 +16,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Features;
+import io.quorate.node.replication.disk.GivenUpMarks;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
@@ -75,6 +76,7 @@ class HostedReplicaTest {
             ReplicaObserver.NONE,
             Features.NONE,
             new ReadTurns(1 << 20),
+            new GivenUpMarks(disk, DATA),
             Optional.empty());
 
     private final LocalReplicas replicas = new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1));

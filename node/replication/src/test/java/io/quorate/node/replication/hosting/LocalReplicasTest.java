@@ -10,6 +10,7 @@ import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Features;
+import io.quorate.node.replication.disk.GivenUpMarks;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
@@ -80,6 +81,7 @@ class LocalReplicasTest {
             ReplicaObserver.NONE,
             Features.NONE,
             new ReadTurns(1 << 20),
+            new GivenUpMarks(disk, Path.of("/data")),
             Optional.empty());
 
     private final LocalReplicas replicas = new LocalReplicas(context, directories, backgroundTasks::add, new Prng(1));

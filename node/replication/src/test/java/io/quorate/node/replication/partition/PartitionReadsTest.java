@@ -21,6 +21,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskLimits;
 import io.quorate.node.replication.disk.DiskSpace;
+import io.quorate.node.replication.disk.GivenUpMarks;
 import io.quorate.node.replication.disk.ReadTurns;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
@@ -124,6 +125,7 @@ class PartitionReadsTest {
                 ReplicaObserver.NONE,
                 Features.NONE,
                 new ReadTurns(1 << 20),
+                new GivenUpMarks(disk, DATA),
                 Optional.empty());
         LogStore store =
                 LogStore.inMemory(disk, DATA, new StoreIdentity("test", 1, 7), new LogStoreConfig(4096, 0, 256, false));

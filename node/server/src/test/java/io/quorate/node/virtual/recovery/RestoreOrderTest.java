@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.ClusterView;
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("tables")
@@ -169,9 +171,7 @@ class RestoreOrderTest {
     @Test
     @DisplayName("warns if the leader's snapshot replaces it")
     void replacedBySnapshot() {
-        cluster.topic("t");
-        restoreOlderFirst(() -> append("newer", 4));
-        trimBehindNewest();
+        arrange(Way.SNAPSHOT);
 
         newest.start();
 
@@ -183,18 +183,7 @@ class RestoreOrderTest {
     @ValueSource(booleans = {false, true})
     @DisplayName("warns if the repair of its damaged log gives up its end:")
     void replacedByRepair(boolean isTrimmed) {
-        cluster.topic("t");
-        restoreOlderFirst(() -> {
-            append("newer", 4);
-            rotRecord(3);
-            backups.add(newest.backup()); // the copy that is restored
-            newest.start();
-        });
-        if (isTrimmed) {
-            trimBehindNewest();
-        } else {
-            append("after", 24);
-        }
+        arrange(isTrimmed ? Way.REPAIR_BY_SNAPSHOT : Way.REPAIR);
 
         newest.start();
 
@@ -230,13 +219,7 @@ class RestoreOrderTest {
     @ValueSource(booleans = {false, true})
     @DisplayName("warns also after a power failure, until the operator deletes the directory that the warning names:")
     void warningLasts(boolean isReplaced) {
-        cluster.topic("t");
-        restoreOlderFirst(() -> append("newer", 4));
-        if (isReplaced) {
-            trimBehindNewest();
-        } else {
-            append("after", 24);
-        }
+        arrange(isReplaced ? Way.SNAPSHOT : Way.CUT);
         newest.start();
         cluster.await("node 3 to have the new history", () -> hasApplied(newest, 27));
         cluster.run(100);
@@ -254,13 +237,153 @@ class RestoreOrderTest {
         assertNoWarning();
     }
 
-    @ParameterizedTest(name = "the node stops as soon as there is room: {0}")
-    @ValueSource(booleans = {false, true})
-    @DisplayName("warns although its disk has no room to note the cut, and notes it later:")
-    void warningOnFullDisk(boolean stops) {
-        cutNewest(() -> newest.disk().injectNoSpace(SimulatedDisk.Operation.CREATE, path -> path.startsWith(GIVEN_UP)));
-        assertWarnsOf(CUT);
+    /** The ways in which the newest copy gives way to the others. */
+    enum Way {
+        CUT,
+        SNAPSHOT,
+        REPAIR,
+        REPAIR_BY_SNAPSHOT,
+        SET_ASIDE;
+
+        String warning() {
+            return this == CUT || this == SET_ASIDE ? RestoreOrderTest.CUT : REPLACED;
+        }
+    }
+
+    /** Lets the others go on to 27 records, so that the newest copy gives way when its node starts. */
+    private void arrange(Way way) {
+        cluster.topic("t");
+        restoreOlderFirst(() -> {
+            append("newer", 4);
+            if (way == Way.SET_ASIDE) {
+                appendSegment();
+            } else if (way == Way.REPAIR || way == Way.REPAIR_BY_SNAPSHOT) {
+                rotRecord(3);
+                backups.add(newest.backup()); // the copy that is restored
+                newest.start();
+            }
+        });
+        if (way == Way.SNAPSHOT || way == Way.REPAIR_BY_SNAPSHOT) {
+            trimBehindNewest();
+        } else {
+            append("after", 24);
+        }
+    }
+
+    private void awaitNewHistory() {
+        cluster.poll("node 3 to have the new history", () -> hasApplied(newest, 27));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @DisplayName("warns after a power failure at any operation of its disk:")
+    void warnsAfterEachCrash(Way way) {
+        arrange(way);
+        cluster.running().forEach(VirtualNode::kill);
+        List<SimulatedDisk> disks =
+                cluster.all().stream().map(VirtualNode::disk).toList();
+        newest.onFatal = cause -> assertTrue(newest.disk().isDown(), cause::toString);
+
+        int operation = 0;
+        for (boolean hasFailed = true; hasFailed; operation++) {
+            for (VirtualNode node : cluster.all()) {
+                node.restore(disks.get(node.id().value() - 1).snapshot(operation));
+            }
+            cluster.node(1).start();
+            cluster.node(2).start();
+            cluster.leader(T0);
+            hasFailed = givesWayOrCrashesAt(operation);
+            newest.start();
+
+            awaitNewHistory();
+            cluster.run(2 * VirtualCluster.HOUSEKEEPING_MILLIS);
+            String warnings = newest.api().view().warnings().toString();
+            assertTrue(warnings.contains(way.warning()), "operation " + operation + ": " + warnings);
+            cluster.all().forEach(VirtualNode::kill);
+        }
+        assertTrue(operation > 5, "only " + operation + " operations");
+    }
+
+    /** Counts from the first message about the partition. Cuts the power at the end, and returns whether it had failed before. */
+    private boolean givesWayOrCrashesAt(int operation) {
+        cluster.network().drop((from, message) -> isAboutPartition(message));
+        newest.start();
+        cluster.poll(
+                "node 3 to open its replica",
+                () -> newest.api().isReady()
+                        && !newest.api().view().localGroups().isEmpty());
+        // The flush thread must be able to overtake all other threads.
+        newest.flushAtOnce();
+        newest.disk().crashAfter(operation);
+        cluster.network().drop((from, message) -> false);
+        try {
+            cluster.poll("the crash or the end", () -> newest.disk().isDown() || hasApplied(newest, 27));
+        } catch (SimulatedCrash inBackground) {
+            assertTrue(newest.disk().isDown());
+        }
+        boolean hasFailed = newest.disk().isDown();
+        if (hasFailed) {
+            newest.kill();
+        } else {
+            newest.disk().crashAfter(Integer.MAX_VALUE);
+            newest.crash();
+        }
+        return hasFailed;
+    }
+
+    private static boolean isAboutPartition(PeerMessage message) {
+        return message instanceof PeerMessage.Repair
+                || (message instanceof PeerMessage.ForGroup raft && raft.groupId() == 1);
+    }
+
+    private void startWithoutRoomForMark(Way way) {
+        arrange(way);
+        newest.start();
+        newest.disk().injectNoSpace(SimulatedDisk.Operation.CREATE, path -> path.startsWith(GIVEN_UP));
+        cluster.run(5_000);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @DisplayName("warns and waits while its disk has no room for the mark, and gives way when there is room:")
+    void warningOnFullDisk(Way way) {
+        startWithoutRoomForMark(way);
+        assertWarnsOf(way.warning());
         assertEquals(List.of(), newest.disk().list(GIVEN_UP));
+        assertFalse(hasApplied(newest, 27));
+
+        newest.disk().heal();
+        awaitNewHistory();
+        newest.crash();
+        startNewest();
+
+        assertWarnsOf(way.warning());
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @DisplayName("warns after a power failure at a time when its disk had no room for the mark:")
+    void crashOnFullDisk(Way way) {
+        startWithoutRoomForMark(way);
+
+        newest.disk().heal();
+        newest.crash();
+        startNewest();
+
+        awaitNewHistory();
+        assertWarnsOf(way.warning());
+    }
+
+    @ParameterizedTest(name = "the node stops as soon as the disk works: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("fails visibly if the disk refuses the mark, and writes the mark later:")
+    void markFails(boolean stops) {
+        arrange(Way.CUT);
+        newest.start();
+        newest.disk().inject(SimulatedDisk.Operation.CREATE, path -> path.startsWith(GIVEN_UP));
+        cluster.poll("the failure", () -> newest.api().view().localGroups().stream()
+                .anyMatch(group -> group.failure().contains(GIVEN_UP.toString())));
+        assertWarnsOf(CUT);
 
         newest.disk().heal();
         if (stops) {
@@ -269,15 +392,17 @@ class RestoreOrderTest {
             cluster.run(2 * VirtualCluster.HOUSEKEEPING_MILLIS);
             newest.crash();
         }
-        startNewest();
 
+        assertEquals(List.of("1.cut"), newest.disk().list(GIVEN_UP));
+        startNewest();
+        awaitNewHistory();
         assertWarnsOf(CUT);
     }
 
     @Test
     @DisplayName("warns after a restart without waiting for its housekeeping")
     void warningAtStart() {
-        cutNewest(() -> {});
+        cutNewest();
         stop(newest);
         cluster.housekeepingMillis = 3_600_000;
         cluster.configure(3, 3, false);
@@ -290,7 +415,7 @@ class RestoreOrderTest {
     @Test
     @DisplayName("starts although it cannot list its marks, and says so until it can")
     void unreadableMarks() {
-        cutNewest(() -> {});
+        cutNewest();
         stop(newest);
         AtomicBoolean isDenied = new AtomicBoolean(true);
         newest.seenDisk = plain -> (Disk) Proxy.newProxyInstance(
@@ -317,7 +442,7 @@ class RestoreOrderTest {
     @Test
     @DisplayName("ends its warning when the topic is deleted, also if another topic gets the name")
     void warningEndsWithTopic() {
-        cutNewest(() -> {});
+        cutNewest();
         assertWarnsOf(CUT);
 
         cluster.delete("t").value();
@@ -326,12 +451,11 @@ class RestoreOrderTest {
         assertNoWarning();
     }
 
-    private void cutNewest(Runnable afterStart) {
+    private void cutNewest() {
         cluster.topic("t");
         restoreOlderFirst(() -> append("newer", 4));
         append("after", 5);
         newest.start();
-        afterStart.run();
         cluster.await("node 3 to have the new history", () -> hasApplied(newest, 8));
     }
 
