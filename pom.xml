@@ -85,14 +85,6 @@
       -Xep:FutureReturnValueIgnored:OFF
       <!-- It takes every lambda and every list for mutable. -->
       -Xep:ImmutableEnumChecker:OFF
-      <!-- The slowest checks for libraries and annotations that no code here uses. -->
-      -Xep:JodaDateTimeConstants:OFF -Xep:JodaPlusMinusLong:OFF -Xep:JodaToSelf:OFF -Xep:JodaTimeConverterManager:OFF
-      -Xep:TruthIncompatibleType:OFF -Xep:TruthAssertExpected:OFF -Xep:ChainedAssertionLosesContext:OFF
-      -Xep:FloatingPointAssertionWithinEpsilon:OFF -Xep:JUnit3TestNotRun:OFF -Xep:JUnit4SetUpNotRun:OFF -Xep:MissingTestCall:OFF
-      -Xep:DirectInvocationOnMock:OFF -Xep:MockNotUsedInProduction:OFF -Xep:DoNotMock:OFF -Xep:AutoValueSubclassLeaked:OFF
-      -Xep:FloggerArgumentToString:OFF -Xep:RxReturnValueIgnored:OFF -Xep:PrivateSecurityContractProtoAccess:OFF
-      -Xep:ASTHelpersSuggestions:OFF -Xep:MemoizeConstantVisitorStateLookups:OFF -Xep:MisformattedTestData:OFF
-      -Xep:ForOverride:OFF -Xep:GuardedBy:OFF -Xep:Immutable:OFF
     </quorate.error-prone>
     <quorate.error-prone.tests>
       <!-- Tests may hand over null to see what happens. -->
