@@ -291,7 +291,7 @@ final class BaseLoss {
                 held.isLost() ? mayHaveBeenCompacted(archived) : Archive.isCompactedFurther(held.manifest(), archived);
         return members.others().stream()
                 .filter(member -> !gone.contains(MemberId.node(member).value()))
-                .filter(member -> !(held.isLost() && members.isReplaced(member)))
+                .filter(member -> !members.isReplaced(member))
                 .filter(member ->
                         members.statusOf(member).isEmpty() ? mayHaveErased : members.mayHaveAllRecords(member))
                 .map(member -> MemberId.node(member).value())

@@ -129,11 +129,16 @@ class OlderArchivedBaseTest {
         assertEquals(topic.nextOffset(), topic.rows(topic.leader()).size());
     }
 
-    @Test
-    @DisplayName("does not wait for the lost disk of a node that is readmitted")
-    void readmitted() {
+    @ParameterizedTest(name = "the manifest is lost: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("does not wait for the lost disk of a node that is readmitted;")
+    void readmitted(boolean isManifestLost) {
         compactWithoutArchive();
-        loseFiles(Manifest.SUFFIX);
+        if (isManifestLost) {
+            loseFiles(Manifest.SUFFIX);
+        } else {
+            damagePack();
+        }
         assertWaits();
 
         intact.loseDisk();
@@ -177,15 +182,7 @@ class OlderArchivedBaseTest {
     @DisplayName("is named by the status, with the node that it waits for")
     void status() {
         compactWithoutArchive();
-        intact.kill();
-        cluster.lastingLeader(TABLE);
-        Path pack = topic.baseDirectory()
-                .resolve(topic.base(topic.leader()).manifest().packs().get(0).name());
-        ReadSpec own =
-                new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LOCAL);
-        cluster.running().forEach(node -> node.disk().corrupt(pack, 10_000, 0xff));
-        cluster.running().forEach(node -> cluster.read(node, TABLE, own));
-        archived.bucket.trouble = null;
+        damagePack();
         assertWaits();
 
         ClusterStatus status =
@@ -230,6 +227,19 @@ class OlderArchivedBaseTest {
                     .forEach(file -> node.disk().lose(topic.baseDirectory().resolve(file)));
             inspected.restart(node);
         }
+    }
+
+    /** Node 3 goes down, and the others find damage in their first pack. */
+    private void damagePack() {
+        intact.kill();
+        cluster.lastingLeader(TABLE);
+        Path pack = topic.baseDirectory()
+                .resolve(topic.base(topic.leader()).manifest().packs().get(0).name());
+        ReadSpec own =
+                new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LOCAL);
+        cluster.running().forEach(node -> node.disk().corrupt(pack, 10_000, 0xff));
+        cluster.running().forEach(node -> cluster.read(node, TABLE, own));
+        archived.bucket.trouble = null;
     }
 
     private void assertWaits() {
