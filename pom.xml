@@ -58,13 +58,13 @@
     <quorate.test-options/>
     <quorate.test-heap>-Xms768m -Xmx768m</quorate.test-heap>
     <!-- These take the least processor time. Only Linux knows the option for large pages. -->
-    <quorate.test-collector>-XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:-PrintWarnings -XX:+UseTransparentHugePages</quorate.test-collector>
+    <quorate.test-collector>-XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:-PrintWarnings -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</quorate.test-collector>
     <!-- Most tests end before the optimising compiler pays off, and it takes a processor from them. Without the second
          option, the code cache would shrink. -->
     <quorate.test-compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</quorate.test-compiler>
     <!-- Tests that compute for a minute gain from it, if it inlines little. So does .ci/lint. Other runs of Maven
          lack it, because .mvn/jvm.config says that the machine is no server. -->
-    <quorate.optimising-compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6</quorate.optimising-compiler>
+    <quorate.optimising-compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6 -XX:SweeperThreshold=10</quorate.optimising-compiler>
 
     <!-- Replaced by -Dquick. -->
     <quorate.checks>-Xplugin:ErrorProne</quorate.checks>

@@ -45,4 +45,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The suite "tables" computes for a minute. -->
+      <id>long-suites</id>
+      <activation>
+        <property>
+          <name>suite</name>
+        </property>
+      </activation>
+      <properties>
+        <quorate.test-compiler>${quorate.optimising-compiler}</quorate.test-compiler>
+      </properties>
+    </profile>
+  </profiles>
 </project>
