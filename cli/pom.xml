@@ -250,6 +250,8 @@
               <goal>test</goal>
             </goals>
             <configuration>
+              <!-- Here a class may not fit the library beside it. -->
+              <argLine>${quorate.test-heap} ${quorate.test-collector} ${quorate.test-compiler} ${quorate.test-options} -XX:+BytecodeVerificationRemote</argLine>
               <includes>
                 <include>**/*IT.java</include>
               </includes>
@@ -266,6 +268,7 @@
               <goal>test</goal>
             </goals>
             <configuration>
+              <argLine>${quorate.test-heap} ${quorate.test-collector} ${quorate.test-compiler} ${quorate.test-options} -XX:+BytecodeVerificationRemote</argLine>
               <includes>
                 <include>**/ApplicationLibrariesIT.java</include>
               </includes>
