@@ -3,6 +3,7 @@ package io.quorate;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.live.QuorateProcess;
 import io.quorate.node.feature.Feature;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +49,7 @@ public enum ReleasedBuild {
     public List<String> launcher() {
         return List.of(
                 "env",
-                "QUORATE_JAVA_OPTS=-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
+                "QUORATE_JAVA_OPTS=" + String.join(" ", QuorateProcess.QUICK_OPTIONS)
                         + " -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500"
                         + " -XX:Tier3CompileThreshold=10000 -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
                 directory().resolve("bin").resolve("quorate").toString());

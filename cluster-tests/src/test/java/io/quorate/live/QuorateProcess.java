@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The {@code quorate} command in a process of its own, from the class path of the tests. */
-final class QuorateProcess {
+public final class QuorateProcess {
     /** How a command ended. */
     record Outcome(int exitCode, String output, String errors) {}
 
@@ -34,7 +34,7 @@ final class QuorateProcess {
             .collect(Collectors.joining(File.pathSeparator));
 
     /** For a JVM that lives for seconds. These options change no limit. */
-    static final List<String> QUICK_OPTIONS = List.of(
+    public static final List<String> QUICK_OPTIONS = List.of(
             "-XX:TieredStopAtLevel=1",
             // At a random address, Java would have to rewrite most of the archive.
             "-XX:+UnlockDiagnosticVMOptions",
@@ -42,7 +42,12 @@ final class QuorateProcess {
             // The archive lacks the clients of the buckets, which are large.
             "-XX:-BytecodeVerificationRemote",
             // Each growth would take a full collection.
-            "-XX:MetaspaceSize=128m");
+            "-XX:MetaspaceSize=128m",
+            // In a virtual machine, each first touch of a page is costly. A system without large pages must not
+            // complain.
+            "-XX:+UseTransparentHugePages",
+            "-XX:+IgnoreUnrecognizedVMOptions",
+            "-XX:-PrintWarnings");
 
     /** An optional {@code bin/quorate} to run, so that measurements use the shipped JVM options. */
     private static final String LAUNCHER = System.getProperty("live.quorate", "");

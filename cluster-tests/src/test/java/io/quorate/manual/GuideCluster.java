@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.manual;
 
+import static io.quorate.live.QuorateProcess.QUICK_OPTIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -44,13 +45,17 @@ final class GuideCluster implements AutoCloseable {
     GuideCluster(Path directory, int nodes, String options) throws IOException {
         this.directory = directory;
         command = new ReadersCommand(directory);
-        addCheaply("java", "-XX:+UseSerialGC -XX:TieredStopAtLevel=1");
-        addCheaply("javac", "-J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1");
+        // Only the compiler gets the class path as a page sets it, and fails if that lacks a jar.
+        addCheaply("javac", "-J-XX:+UseSerialGC -J" + String.join(" -J", QUICK_OPTIONS));
+        addCheaply(
+                "java",
+                "-XX:+UseSerialGC -Xlog:disable %s '-XX:SharedArchiveFile=%s' -cp '%s':\"$CLASSPATH\""
+                        .formatted(String.join(" ", QUICK_OPTIONS), command.archive(), command.jar()));
         Files.createSymbolicLink(
                 Files.createDirectories(directory.resolve("cli/target")).resolve("quorate"), command.home());
         Files.copy(Pages.ROOT.resolve("README.md"), directory.resolve("README.md"));
         dev = builder("bin/quorate dev " + options + " --nodes " + nodes
-                        + " --port 0 --jvm=" + ReadersCommand.CHEAP_JVM.replace(" ", " --jvm=")
+                        + " --port 0 --jvm=" + String.join(" --jvm=", QUICK_OPTIONS)
                         + " --set raft.election_timeout_ticks=10"
                         + " --set raft.quiesce_after_ticks=10 --set raft.tick_ms=" + PATIENCE * TICK_MILLIS)
                 .start();

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.manual;
 
+import static io.quorate.live.QuorateProcess.QUICK_OPTIONS;
+
 import io.quorate.live.ShippedLauncher;
 import java.io.File;
 import java.io.IOException;
@@ -18,10 +20,6 @@ import java.util.List;
  */
 public final class ReadersCommand implements AutoCloseable {
     static final String OWN_JVMS = "GUIDE_OWN_JVMS";
-
-    /** Leaves out the second compiler, and maps the archive of classes at the address that it was made for. */
-    static final String CHEAP_JVM =
-            "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0";
 
     private static final String SCRIPT = """
             #!/usr/bin/env bash
@@ -64,7 +62,7 @@ public final class ReadersCommand implements AutoCloseable {
         writeScript(
                 script,
                 SCRIPT.replace("@always", Boolean.toString(Boolean.getBoolean("guides.launcher")))
-                        .replace("@options", CHEAP_JVM)
+                        .replace("@options", String.join(" ", QUICK_OPTIONS))
                         .replace("@launcher", launcher.toString())
                         .replace("@requests", requests.toString()));
         if (new ProcessBuilder("mkfifo", requests.toString())
@@ -86,16 +84,15 @@ public final class ReadersCommand implements AutoCloseable {
     private List<String> sharedJvm(Path requests) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of(CHEAP_JVM.split(" ", -1)));
+        command.addAll(QUICK_OPTIONS);
         command.addAll(List.of(
                 "-XX:+UseSerialGC",
                 "-Xmx512m",
-                "-XX:SharedArchiveFile="
-                        + home.resolve("lib/quorate-java-" + System.getProperty("java.version") + ".jsa"),
+                "-XX:SharedArchiveFile=" + archive(),
                 "-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider",
                 "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
                 "-cp",
-                home.resolve("lib/quorate-cli.jar") + File.pathSeparator + testClasses(),
+                jar() + File.pathSeparator + testClasses(),
                 SharedJvm.class.getName(),
                 requests.toString()));
         return command;
@@ -124,6 +121,15 @@ public final class ReadersCommand implements AutoCloseable {
     /** The directory of the distribution. */
     Path home() {
         return home;
+    }
+
+    /** The distribution's archive of classes. Java uses it only if the class path begins with the {@link #jar}. */
+    Path archive() {
+        return home.resolve("lib/quorate-java-" + System.getProperty("java.version") + ".jsa");
+    }
+
+    Path jar() {
+        return home.resolve("lib/quorate-cli.jar");
     }
 
     @Override
