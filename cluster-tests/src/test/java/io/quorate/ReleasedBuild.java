@@ -50,8 +50,10 @@ public enum ReleasedBuild {
         return List.of(
                 "env",
                 "QUORATE_JAVA_OPTS=" + String.join(" ", QuorateProcess.QUICK_OPTIONS)
+                        // The first release's launcher lacks these thresholds, and the others' cannot be overridden.
                         + " -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500"
-                        + " -XX:Tier3CompileThreshold=10000 -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
+                        + " -XX:Tier3CompileThreshold=10000 " + QuorateProcess.EARLY_COMPILER
+                        + " -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
                 directory().resolve("bin").resolve("quorate").toString());
     }
 

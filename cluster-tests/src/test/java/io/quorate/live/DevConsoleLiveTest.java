@@ -62,8 +62,9 @@ class DevConsoleLiveTest {
     @BeforeAll
     static void start() throws Exception {
         Path output = directory.resolve("output");
-        String arguments = "dev --tls --port 0 --topic demo:1 --jvm="
-                + String.join(" --jvm=", QuorateProcess.QUICK_OPTIONS) + " --dir " + directory;
+        String arguments =
+                "dev --tls --port 0 --topic demo:1 --jvm=" + String.join(" --jvm=", QuorateProcess.QUICK_OPTIONS)
+                        + " --jvm=" + QuorateProcess.EARLY_COMPILER + " --dir " + directory;
         dev = QuorateProcess.start(Map.of(), output, output, arguments.split(" "));
         Await.until("dev has started", LIMIT.multipliedBy(2), () -> Files.readString(output)
                 .contains("Ctrl-C"));

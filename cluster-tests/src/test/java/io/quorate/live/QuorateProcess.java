@@ -49,6 +49,12 @@ public final class QuorateProcess {
             "-XX:+IgnoreUnrecognizedVMOptions",
             "-XX:-PrintWarnings");
 
+    /**
+     * The launcher and {@code dev} make a node's first compiler wait five times as long as Java does. This option undoes that.
+     * Under a test's light load, the node would otherwise stay in the interpreter, which costs more after about ten seconds.
+     */
+    public static final String EARLY_COMPILER = "-XX:CompileThresholdScaling=0.2";
+
     /** An optional {@code bin/quorate} to run, so that measurements use the shipped JVM options. */
     private static final String LAUNCHER = System.getProperty("live.quorate", "");
 
@@ -65,7 +71,6 @@ public final class QuorateProcess {
                 "-XX:+UseSerialGC",
                 "-Xlog:disable",
                 "-Djava.locale.providers=SPI",
-                "-XX:Tier3InvocationThreshold=1000",
                 "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
                 "-Xmx256m"));
         command.addAll(QUICK_OPTIONS);

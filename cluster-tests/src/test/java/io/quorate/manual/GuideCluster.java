@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.manual;
 
+import static io.quorate.live.QuorateProcess.EARLY_COMPILER;
 import static io.quorate.live.QuorateProcess.QUICK_OPTIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -55,7 +56,7 @@ final class GuideCluster implements AutoCloseable {
                 Files.createDirectories(directory.resolve("cli/target")).resolve("quorate"), command.home());
         Files.copy(Pages.ROOT.resolve("README.md"), directory.resolve("README.md"));
         dev = builder("bin/quorate dev " + options + " --nodes " + nodes
-                        + " --port 0 --jvm=" + String.join(" --jvm=", QUICK_OPTIONS)
+                        + " --port 0 --jvm=" + String.join(" --jvm=", QUICK_OPTIONS) + " --jvm=" + EARLY_COMPILER
                         + " --set raft.election_timeout_ticks=10"
                         + " --set raft.quiesce_after_ticks=10 --set raft.tick_ms=" + PATIENCE * TICK_MILLIS)
                 .start();
