@@ -46,12 +46,8 @@ final class GuideCluster implements AutoCloseable {
     GuideCluster(Path directory, int nodes, String options) throws IOException {
         this.directory = directory;
         command = new ReadersCommand(directory);
-        // Only the compiler gets the class path as a page sets it, and fails if that lacks a jar.
+        addCheaply("java", "-XX:+UseSerialGC " + String.join(" ", QUICK_OPTIONS));
         addCheaply("javac", "-J-XX:+UseSerialGC -J" + String.join(" -J", QUICK_OPTIONS));
-        addCheaply(
-                "java",
-                "-XX:+UseSerialGC -Xlog:disable %s '-XX:SharedArchiveFile=%s' -cp '%s':\"$CLASSPATH\""
-                        .formatted(String.join(" ", QUICK_OPTIONS), command.archive(), command.jar()));
         Files.createSymbolicLink(
                 Files.createDirectories(directory.resolve("cli/target")).resolve("quorate"), command.home());
         Files.copy(Pages.ROOT.resolve("README.md"), directory.resolve("README.md"));

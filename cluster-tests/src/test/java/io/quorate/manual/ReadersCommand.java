@@ -88,11 +88,12 @@ public final class ReadersCommand implements AutoCloseable {
         command.addAll(List.of(
                 "-XX:+UseSerialGC",
                 "-Xmx512m",
-                "-XX:SharedArchiveFile=" + archive(),
+                "-XX:SharedArchiveFile="
+                        + home.resolve("lib/quorate-java-" + System.getProperty("java.version") + ".jsa"),
                 "-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider",
                 "-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false",
                 "-cp",
-                jar() + File.pathSeparator + testClasses(),
+                home.resolve("lib/quorate-cli.jar") + File.pathSeparator + testClasses(),
                 SharedJvm.class.getName(),
                 requests.toString()));
         return command;
@@ -121,15 +122,6 @@ public final class ReadersCommand implements AutoCloseable {
     /** The directory of the distribution. */
     Path home() {
         return home;
-    }
-
-    /** The distribution's archive of classes. Java uses it only if the class path begins with the {@link #jar}. */
-    Path archive() {
-        return home.resolve("lib/quorate-java-" + System.getProperty("java.version") + ".jsa");
-    }
-
-    Path jar() {
-        return home.resolve("lib/quorate-cli.jar");
     }
 
     @Override
