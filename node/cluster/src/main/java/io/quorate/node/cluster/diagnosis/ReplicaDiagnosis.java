@@ -133,13 +133,15 @@ final class ReplicaDiagnosis {
     }
 
     static String afterDamagedBase(GroupView group, int node) {
-        List<Integer> awaited = group.awaitedForBase();
+        List<Integer> awaited = group.awaitedForBase().stream()
+                .filter(other -> !group.live().contains(other))
+                .toList();
         if (!awaited.isEmpty()) {
             String gone = awaited.stream().map(String::valueOf).collect(Collectors.joining(","));
             return "the leader waits for the replica on " + PartitionEvidence.names(awaited)
-                    + ", because the archive may have values that compaction has erased; bring that replica back; if it is"
+                    + ", which may have newer packs than the archive; bring that replica back; if it is"
                     + " gone for good, `quorate topic accept-loss " + ShellWords.name(group.name(), "--gone " + gone)
-                    + "` ends the wait, and erased values may return until the next sweep; check the disk of node "
+                    + "` ends the wait, and erased values may return until compaction erases them again; check the disk of node "
                     + node;
         }
         return "keep all replicas up, and wait for the repair from them or the archive, which may need compaction=on and"

@@ -161,7 +161,7 @@ final class BaseLoss {
         }
         for (NodeId member : members.others()) {
             NodeId peer = MemberId.node(member);
-            if (gone.contains(peer.value())) {
+            if (gone.contains(peer.value()) || members.isReplaced(member)) {
                 continue;
             }
             if (members.statusOf(member).isEmpty() || !(held.isLost() || lackedBy.contains(peer))) {
@@ -240,11 +240,14 @@ final class BaseLoss {
     }
 
     private Optional<Manifest> mendedByArchive() {
-        long groupId = replica.name().groupId();
         awaited = List.of();
-        return node.archivedBase(groupId)
+        return node.archivedBase(replica.name().groupId())
                 .flatMap(this::mendedBy)
-                .filter(mended -> !node.archive.orElseThrow().isAnyFlawed(groupId, standIns(mended)));
+                .filter(mended -> !isFlawed(mended));
+    }
+
+    private boolean isFlawed(Manifest mended) {
+        return node.archive.orElseThrow().isAnyFlawed(replica.name().groupId(), standIns(mended));
     }
 
     private void take(Manifest mended) {
@@ -277,10 +280,12 @@ final class BaseLoss {
                     .isPresent();
             return Optional.of((keepsSnapshot ? own : own.withoutSnapshot()).withPlaces(copies));
         }
-        if (archived.floor() < held.floor()) {
+        if (archived.floor() < held.floor() || isFlawed(archived)) {
             return Optional.empty();
         }
-        awaited = nodesBefore(archived);
+        // Each request replaces the nodes that are gone, so the operator must learn all of them at once.
+        List<Integer> before = nodesBefore(archived);
+        awaited = gone.containsAll(before) ? List.of() : before;
         return Optional.of(archived).filter(whole -> awaited.isEmpty());
     }
 
@@ -290,7 +295,6 @@ final class BaseLoss {
         boolean mayHaveErased =
                 held.isLost() ? mayHaveBeenCompacted(archived) : Archive.isCompactedFurther(held.manifest(), archived);
         return members.others().stream()
-                .filter(member -> !gone.contains(MemberId.node(member).value()))
                 .filter(member -> !members.isReplaced(member))
                 .filter(member ->
                         members.statusOf(member).isEmpty() ? mayHaveErased : members.mayHaveAllRecords(member))

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.disk;
 
+import io.quorate.logstore.DiskFullException;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
 import io.quorate.node.replication.group.GroupName;
@@ -10,6 +11,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -66,13 +68,17 @@ public final class GivenUpMarks {
     /** Makes the group's marks durable. Blocks only if it has an unsaved one. */
     public void saveBeforeCut(long groupId) {
         if (unsaved.contains(new Mark(groupId, true)) || unsaved.contains(new Mark(groupId, false))) {
-            save();
+            try {
+                save(any -> true); // After a restore, one force serves many groups.
+            } catch (DiskFullException full) {
+                save(mark -> mark.groupId() == groupId); // This cut may make room for the others.
+            }
         }
     }
 
     /** Makes all marks durable, and forgets those that an operator has deleted. Blocks. */
     public synchronized void saveAndList() {
-        save();
+        save(any -> true);
         Set<Mark> found = new LinkedHashSet<>(list());
         known.addAll(found);
         known.removeIf(mark -> !found.contains(mark) && !unsaved.contains(mark));
@@ -91,8 +97,8 @@ public final class GivenUpMarks {
         }
     }
 
-    private synchronized void save() {
-        List<Mark> marks = List.copyOf(unsaved);
+    private synchronized void save(Predicate<Mark> which) {
+        List<Mark> marks = List.copyOf(unsaved).stream().filter(which).toList();
         if (marks.isEmpty()) {
             return;
         }

@@ -19,6 +19,8 @@ import io.quorate.node.cluster.diagnosis.Finding;
 import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.report.ViewCodec;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.seam.PeerMessage.BaseStatus;
 import io.quorate.node.server.features.Plugins;
 import io.quorate.node.virtual.ArchivedCluster;
 import io.quorate.node.virtual.CompactedTopic;
@@ -141,10 +143,7 @@ class OlderArchivedBaseTest {
         }
         assertWaits();
 
-        intact.loseDisk();
-        inspected.restart(intact);
-        cluster.run(5_000);
-        cluster.change(new ClusterChange.ReadmitNode(3)).value();
+        readmit();
 
         awaitRepair();
     }
@@ -160,10 +159,7 @@ class OlderArchivedBaseTest {
         loseFiles(Manifest.SUFFIX);
         assertWaits();
 
-        List<Result<LostRecords>> answers = new ArrayList<>();
-        topic.leader().api().acceptLoss(TABLE, Set.of(3), answers::add);
-        topic.await("an answer", () -> !answers.isEmpty());
-        String refusal = VirtualCluster.refusalOf(answers.get(0)).message();
+        String refusal = refusalOfLoss(Set.of(3));
         assertTrue(refusal.contains("the archive has the records"), refusal);
         awaitRepair();
 
@@ -188,6 +184,75 @@ class OlderArchivedBaseTest {
         ClusterStatus status =
                 inspected.<ClusterStatus>ask(inspected.inspector::status).value();
         assertTrue(status.getFindingsList().stream().anyMatch(found -> namesWait(found.getRemedy())), status::toString);
+    }
+
+    @Test
+    @DisplayName("is not told to bring back or give up a node that is up")
+    void awaitedNodeIsUp() {
+        compactWithoutArchive();
+        loseFiles(Manifest.SUFFIX);
+        assertWaits();
+
+        cluster.network().drop((from, message) -> from.equals(intact.id()) && message instanceof BaseStatus);
+        inspected.restart(intact);
+        cluster.run(5_000);
+
+        assertDamagedWithoutWait();
+    }
+
+    @Test
+    @DisplayName(
+            "is not told that --gone ends the wait, if the archive has lost its packs and records would be given up")
+    void flawedArchive() {
+        compactWithoutArchive();
+        damagePack();
+        assertWaits();
+        loseArchivedPacks();
+
+        refusalOfLoss(Set.of());
+        cluster.run(30_000);
+
+        assertDamagedWithoutWait();
+    }
+
+    @Test
+    @DisplayName("accepts the loss without --gone if the silent node is readmitted, and the archive has lost its packs")
+    void lossAfterReadmission() {
+        compactWithoutArchive();
+        damagePack();
+        assertWaits();
+        loseArchivedPacks();
+        readmit();
+        cluster.run(30_000);
+
+        Result<LostRecords> answer = acceptLoss(Set.of());
+        assertTrue(answer instanceof Result.Ok, answer::toString);
+    }
+
+    private void loseArchivedPacks() {
+        String folder = "/" + topic.groupId + "/";
+        assertTrue(archived.bucket.objects.keySet().removeIf(key -> key.contains(folder) && key.endsWith(Pack.SUFFIX)));
+        // The leader reads them only when it would take them.
+        refusalOfLoss(Set.of(3));
+        cluster.run(30_000);
+    }
+
+    private void readmit() {
+        intact.loseDisk();
+        inspected.restart(intact);
+        cluster.run(5_000);
+        cluster.change(new ClusterChange.ReadmitNode(3)).value();
+    }
+
+    private String refusalOfLoss(Set<Integer> gone) {
+        return VirtualCluster.refusalOf(acceptLoss(gone)).message();
+    }
+
+    private Result<LostRecords> acceptLoss(Set<Integer> gone) {
+        List<Result<LostRecords>> answers = new ArrayList<>();
+        topic.leader().api().acceptLoss(TABLE, gone, answers::add);
+        topic.await("an answer", () -> !answers.isEmpty());
+        return answers.get(0);
     }
 
     private void alter(TopicSettings.Change change) {
@@ -245,7 +310,19 @@ class OlderArchivedBaseTest {
     private void assertWaits() {
         cluster.run(30_000);
         assertFalse(topic.base(topic.leader()).isWhole(), "the leader has taken the archived base");
+        List<String> remedies = remedies();
+        assertTrue(remedies.stream().anyMatch(this::namesWait), remedies::toString);
+    }
 
+    private void assertDamagedWithoutWait() {
+        List<String> remedies = remedies();
+        assertFalse(topic.base(topic.leader()).isWhole());
+        assertTrue(
+                remedies.stream().anyMatch(remedy -> remedy.contains("gives up the damaged part")), remedies::toString);
+        assertFalse(remedies.stream().anyMatch(this::namesWait), remedies::toString);
+    }
+
+    private List<String> remedies() {
         Map<Integer, DescribeClusterResponse> views = new TreeMap<>();
         cluster.running()
                 .forEach(node -> views.put(
@@ -254,7 +331,7 @@ class OlderArchivedBaseTest {
                         new Evidence(views, Map.of(), Set.of(), Plugins.DIAGNOSES), TABLE.topic(), OptionalInt.of(0))
                 .get(0)
                 .findings();
-        assertTrue(findings.stream().map(Finding::next).anyMatch(this::namesWait), findings::toString);
+        return findings.stream().map(Finding::next).toList();
     }
 
     private boolean namesWait(String remedy) {
