@@ -15,11 +15,13 @@ import io.quorate.testkit.TestCluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
@@ -85,7 +87,7 @@ class CompactedTopicTest {
             Driver consumer = consume(client);
             consumers.put(client, consumer);
             awaitTable(client + " has the table", List.of(), consumer);
-            assertEquals(table.size(), Seen.by(consumer).size(), client::name);
+            assertEquals(table.size(), delivered(consumer).size(), () -> client + "\n" + consumer.errors());
         }
 
         // Platformatic's client leaves its first address only when a connection is refused. The test kit resets it.
@@ -117,6 +119,12 @@ class CompactedTopicTest {
 
     private Driver consume(Client client) throws IOException {
         return topic.startInGroup(client.name(), client, "consume");
+    }
+
+    /** KafkaJS hands out a record before its heartbeat. If its session has ended meanwhile, it gets that record again. */
+    private static Collection<Seen> delivered(Driver consumer) {
+        List<Seen> seen = Seen.by(consumer);
+        return consumer.errors().contains("not aware of this member, re-joining") ? Set.copyOf(seen) : seen;
     }
 
     private void awaitTable(String what, List<Seen> before, Driver consumer) {
