@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.cli.base.Bootstrap;
 import io.quorate.cli.base.LoopbackPorts;
+import io.quorate.client.QuorateClient;
 import io.quorate.node.server.QuorateServer;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.RecordBatchBuilder;
@@ -77,13 +78,24 @@ final class TrainingLoad {
                 Map.of(Bootstrap.ENVIRONMENT_KEY, bootstrap, "QUORATE_CA_FILE", authorityFile.toString()),
                 directory,
                 bench + " --keys --in-flight 200 --readers 1" + records(20_000));
-        servers.forEach(server -> speakKafka(server.kafkaPort().orElseThrow()));
+        speakKafkaUntilWritten(bootstrap, servers);
         // This offset is beyond the end if the nodes have refused all batches.
         TrainingVerb.run(Map.of(Bootstrap.ENVIRONMENT_KEY, bootstrap), directory, "read " + KAFKA_TOPIC + "/0@1");
     }
 
     private String records(int count) {
         return " --records " + count / divisor;
+    }
+
+    /** On a busy machine the leader may change between the turns of the nodes, so that each of them refuses. */
+    private void speakKafkaUntilWritten(String bootstrap, List<QuorateServer> servers) {
+        long began = System.nanoTime();
+        try (QuorateClient client = QuorateClient.connect(bootstrap)) {
+            do {
+                servers.forEach(server -> speakKafka(server.kafkaPort().orElseThrow()));
+            } while (client.admin().tail(KAFKA_TOPIC, 0).highWatermark() == 0
+                    && System.nanoTime() - began < TrainingVerb.PATIENCE.toNanos());
+        }
     }
 
     /** Asks a node about all partitions. It refuses those that it does not lead, as it would after a failover. */

@@ -17,6 +17,7 @@ import io.quorate.node.config.NodeConfigLoader;
 import io.quorate.node.server.QuorateServer;
 import io.quorate.node.server.ServerOptions;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -43,8 +44,9 @@ import picocli.CommandLine.Option;
  */
 @Command(name = "training", hidden = true, header = "Exercise everything once, for the class-data archive.")
 final class TrainingVerb extends Verb {
+    static final Duration PATIENCE = Duration.ofSeconds(30);
+
     private static final int NODES = 3;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Option(names = "--load", description = "Also put the nodes under load, with TLS and Kafka's protocol too.")
     private boolean load;
@@ -138,20 +140,26 @@ final class TrainingVerb extends Verb {
 
     static void run(Map<String, String> environment, Path directory, String... commands) {
         byte[] input = "one\ntwo\n".getBytes(StandardCharsets.UTF_8);
+        ByteArrayOutputStream errors = new ByteArrayOutputStream();
         Terminal silent = new Terminal(
                 new ByteArrayInputStream(input),
                 OutputStream.nullOutputStream(),
-                new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8),
+                new PrintStream(errors, true, StandardCharsets.UTF_8),
                 true,
                 false,
                 false);
         CliContext context = new CliContext(silent, environment, directory);
         for (String command : commands) {
+            errors.reset();
             int exitCode = Main.run(context, command.split(" ", -1));
             // On a busy machine, the status may find an election or a slow node.
             boolean isStatus = exitCode == ExitCode.UNHEALTHY && command.equals("cluster status");
             if (exitCode != ExitCode.OK && exitCode != ExitCode.NOT_FOUND && !isStatus) {
-                throw CliException.failed("TRAINING", "quorate " + command + " ended with " + exitCode, "");
+                throw CliException.failed(
+                        "TRAINING",
+                        "quorate " + command + " ended with " + exitCode + ": "
+                                + errors.toString(StandardCharsets.UTF_8).strip(),
+                        "");
             }
         }
     }
