@@ -5,6 +5,7 @@
 
 DIRECTORY has the code that protoc has generated.
 """
+import faulthandler
 import sys
 from datetime import date, datetime, timezone
 from decimal import Decimal
@@ -17,6 +18,8 @@ from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSe
 from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 
+# A hang ends with the stack of each thread, before the test loses its patience.
+faulthandler.dump_traceback_later(240, exit=True)
 url, generated, *given = sys.argv[1:]
 sys.path.insert(0, generated)
 # The generated code imports Confluent's decimal by the name of its file.
