@@ -47,6 +47,23 @@ final class BaseLoss {
 
     private record Salvaged(Manifest manifest, LostRecords lost) {}
 
+    /** What a lost base has left on this disk: packs between these offsets, and whether compaction has made one of them. */
+    private record Remains(long fromOffset, long toOffset, boolean isCompacted, boolean hadRemotePacks) {
+        static final Remains UNREADABLE = new Remains(0, Long.MAX_VALUE, true, false);
+
+        static Remains of(List<Pack> packs, boolean hadRemotePacks) {
+            return new Remains(
+                    packs.stream().mapToLong(Pack::baseOffset).min().orElse(0),
+                    packs.stream().mapToLong(Pack::nextOffset).max().orElse(0),
+                    !packs.stream().allMatch(Pack::isVerbatim),
+                    hadRemotePacks);
+        }
+
+        boolean overlaps(Pack pack) {
+            return pack.baseOffset() < toOffset && pack.nextOffset() > fromOffset;
+        }
+    }
+
     private final Replica replica;
     private final Compactor node;
     private final LocalBase local;
@@ -69,8 +86,11 @@ final class BaseLoss {
     /** Whether the topic's settings show that it is or was compacted. True until they are known. */
     private boolean isSetToCompact = true;
 
-    /** Whether compaction has made one of the packs that a lost base has left. Empty until they are read. */
-    private Optional<Boolean> hasCompactedRemains = Optional.empty();
+    /** Empty until they are read. */
+    private Optional<Remains> remains = Optional.empty();
+
+    /** Whether an operator has accepted the loss of the base, at a time when the archive was known to lack a pack. */
+    private boolean isFlawAccepted;
 
     private boolean isVerifying;
 
@@ -122,10 +142,11 @@ final class BaseLoss {
     void housekeep() {
         if (replica.base().isWhole()) {
             gone = Set.of();
+            isFlawAccepted = false;
         }
         if (replica.base().isWhole() || !replica.isReadyLeader()) {
             awaited = List.of();
-            hasCompactedRemains = Optional.empty();
+            remains = Optional.empty();
         }
         Request request = waiting;
         if (request == null || (local.isInUse() && !local.isFree())) {
@@ -174,18 +195,18 @@ final class BaseLoss {
         if (node.archive.isPresent() && archived.isEmpty()) {
             return Optional.of("the archive has not answered, and may have the records" + WITHOUT_ARCHIVE);
         }
-        return mendedByArchive().map(mended -> "the archive has the records, and the repair goes on from there");
+        isFlawAccepted |= held.isLost() && archived.filter(this::isFlawed).isPresent();
+        String records = isFlawAccepted ? "a part of the records" : "the records";
+        return mendedByArchive().map(mended -> "the archive has " + records + ", and the repair goes on from there");
     }
 
     /** Only on a leader whose files are free, when no member can mend its base or take the lead now. */
     void takeFromArchive() {
-        Optional<Manifest> found = mendedByArchive();
-        if (replica.base().isLost() && !awaited.isEmpty() && hasCompactedRemains.isEmpty()) {
-            // The wait may turn out to be needless, so the status does not name it yet.
-            awaited = List.of();
+        if (replica.base().isLost() && node.archive.isPresent() && remains.isEmpty()) {
             readRemains();
+            return;
         }
-        found.filter(mended -> !isVerifying).ifPresent(mended -> {
+        mendedByArchive().filter(mended -> !isVerifying).ifPresent(mended -> {
             List<Pack> packs = standIns(mended);
             if (packs.equals(verified)) {
                 take(mended);
@@ -211,15 +232,16 @@ final class BaseLoss {
     }
 
     private void readRemains() {
-        Consumer<Boolean> then = isCompacted -> {
-            hasCompactedRemains = Optional.of(isCompacted);
+        long groupId = replica.name().groupId();
+        Consumer<Remains> then = found -> {
+            remains = Optional.of(found);
             local.release();
         };
         local.claim();
         local.offload(
-                () -> !Salvage.packsOn(local.shelf()).stream().allMatch(Pack::isVerbatim),
+                () -> Remains.of(Salvage.packsOn(local.shelf()), node.files.hadRemotePacks(groupId)),
                 then,
-                fault -> then.accept(true));
+                fault -> then.accept(Remains.UNREADABLE));
     }
 
     private BucketShelf folder() {
@@ -235,8 +257,17 @@ final class BaseLoss {
         return mended.packsAfter(replica.lowWatermark()).stream()
                 .filter(pack -> !pack.isLocal()
                         && !held.contains(pack)
-                        && !replica.base().isLost())
+                        && (!replica.base().isLost() || mayRemain(pack)))
                 .toList();
+    }
+
+    /**
+     * Whether a disk may still have these records of a lost base. The members delete their packs too, so all packs count. But a
+     * tiered base may be too large to read, and an operator may give up what the members have left.
+     */
+    private boolean mayRemain(Pack pack) {
+        return remains.filter(left -> left.overlaps(pack) || !(left.hadRemotePacks() || isFlawAccepted))
+                .isPresent();
     }
 
     private Optional<Manifest> mendedByArchive() {
@@ -305,7 +336,7 @@ final class BaseLoss {
 
     /** No sign is enough alone: settings can be unset, packs can be lost too, and the archive can be behind. */
     private boolean mayHaveBeenCompacted(Manifest archived) {
-        return isSetToCompact || hasCompactedRemains.orElse(true) || archived.sweptOffset() > 0;
+        return isSetToCompact || remains.map(Remains::isCompacted).orElse(true) || archived.sweptOffset() > 0;
     }
 
     private void giveUp(Consumer<Result<LostRecords>> answer) {
