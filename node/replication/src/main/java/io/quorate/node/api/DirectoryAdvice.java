@@ -166,8 +166,7 @@ public final class DirectoryAdvice {
     public static String newerCopiesUnused(List<String> partitions) {
         return "has an unused copy of " + names(partitions) + " from a move that a restore has undone, which may have"
                 + " records that the cluster lacks: " + DUMP
-                + " prints them; save them, because the next move of the partition can"
-                + " delete this copy, which ends this warning";
+                + " prints them; the next move of the partition can set this copy aside, which ends this warning";
     }
 
     /** For restored partitions that must first compare their copies with those of these nodes. */

@@ -155,7 +155,8 @@ final class Tenures {
     }
 
     /**
-     * Permanently ends a tenure, and removes its log. The log of a later tenure is kept.
+     * Permanently ends a tenure, and removes its log. The log of a later tenure is kept. One that has not served since the
+     * latest break is set aside, because it may be newer than the copies from which the others have gone on.
      *
      * @param isLatest whether a current registry shows that no later tenure has started
      * @return true if the group's log is gone; false if a later tenure has or may have started
@@ -176,6 +177,9 @@ final class Tenures {
         Tenure known = found.orElse(Tenure.FIRST);
         if (known.number() > tenure && !known.isOver()) {
             return false;
+        }
+        if (!known.isOver() && mayBeGivenUp(groupId)) {
+            setAside(groupId, "the node has left the group without comparing its copy after a restore or a recovery");
         }
         // An end that is already recorded covers all earlier tenures. Still remove the log: a crash may have left
         // files.
@@ -200,11 +204,15 @@ final class Tenures {
      * registry cannot tell a deleted topic from one that only newer copies of a backup had.
      */
     void keepIfGivenUp(long groupId) {
-        if (directories.lowestTerm() > 0
-                && (directories.journal().isBeingSetAside(groupId)
-                        || (directories.hasLog(groupId) && mayEndBeforeBreak(groupId)))) {
+        if (mayBeGivenUp(groupId)) {
             setAside(groupId, "the cluster does not have its topic after a restore or a recovery");
         }
+    }
+
+    private boolean mayBeGivenUp(long groupId) {
+        return directories.lowestTerm() > 0
+                && (directories.journal().isBeingSetAside(groupId)
+                        || (directories.hasLog(groupId) && mayEndBeforeBreak(groupId)));
     }
 
     private boolean mayEndBeforeBreak(long groupId) {
@@ -213,7 +221,9 @@ final class Tenures {
             return last.index() > 0
                     ? Breaks.lieBetween(last.term(), directories.lowestTerm())
                     : store.damage().isPresent();
-        } catch (CorruptLogException damaged) {
+        } catch (ShortageException passing) {
+            throw passing;
+        } catch (StorageException unreadable) {
             return true;
         }
     }

@@ -11,6 +11,7 @@ import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventFacts;
 import io.quorate.node.api.EventKind;
@@ -399,6 +400,54 @@ class RestoreOrderTest {
         assertWarnsOf(CUT);
     }
 
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @DisplayName("sets its log aside and warns, if its replica has moved away before it could give way:")
+    void movedAway(Way way) {
+        arrange(way);
+        moveFromNewest();
+
+        startNewest();
+
+        assertTrue(isSetAside(1, "newer2"));
+        assertWarnsOf("t/0 in group-1-1");
+    }
+
+    @Test
+    @DisplayName("warns after a power failure, if its disk has refused the mark and its replica has moved away")
+    void movedWithoutMark() {
+        arrange(Way.CUT);
+        newest.start();
+        newest.disk().inject(SimulatedDisk.Operation.CREATE, path -> path.startsWith(GIVEN_UP));
+        moveFromNewest();
+
+        newest.crash();
+        startNewest();
+
+        assertTrue(isSetAside(1, "newer2"));
+        assertWarnsOf("set-aside/group-1-1");
+    }
+
+    @Test
+    @DisplayName("keeps no log of a replica that moves away once it has followed the others")
+    void movedLater() {
+        cutNewest();
+        stop(newest);
+        moveFromNewest();
+
+        startNewest();
+
+        assertEquals(List.of(), newest.disk().list(Path.of("/data/groups/1")));
+        assertEquals(List.of(), newest.disk().list(SET_ASIDE));
+    }
+
+    private void moveFromNewest() {
+        cluster.join(4);
+        cluster.change(new ClusterChange.MovePartition("t", 0, List.of(1, 2, 4)))
+                .value();
+        cluster.run(5_000);
+    }
+
     @Test
     @DisplayName("warns after a restart without waiting for its housekeeping")
     void warningAtStart() {
@@ -733,15 +782,15 @@ class RestoreOrderTest {
         cluster.run(8_000);
 
         assertEquals(List.of("t"), topicsOf(newest));
-        assertTrue(isOnDisk("only here"));
+        assertTrue(isSetAside(2, "only here"));
         String warnings = newest.api().view().warnings().toString();
         assertTrue(warnings.contains("group-2-1 belongs to no topic"), warnings);
     }
 
-    private boolean isOnDisk(String record) {
+    private boolean isSetAside(long groupId, String record) {
         SimulatedDisk disk = newest.disk();
-        return Stream.of("/data/set-aside/group-2-1/groups/2", "/data/set-aside/group-2-1/journal")
-                .map(Path::of)
+        return Stream.of("groups/" + groupId, "journal")
+                .map(SET_ASIDE.resolve("group-" + groupId + "-1")::resolve)
                 .flatMap(folder -> disk.list(folder).stream().map(folder::resolve))
                 .anyMatch(file -> new String(disk.contents(file), StandardCharsets.ISO_8859_1).contains(record));
     }
