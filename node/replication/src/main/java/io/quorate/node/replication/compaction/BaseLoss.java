@@ -47,23 +47,6 @@ final class BaseLoss {
 
     private record Salvaged(Manifest manifest, LostRecords lost) {}
 
-    /** What a lost base has left on this disk: packs between these offsets, and whether compaction has made one of them. */
-    private record Remains(long fromOffset, long toOffset, boolean isCompacted, boolean hadRemotePacks) {
-        static final Remains UNREADABLE = new Remains(0, Long.MAX_VALUE, true, false);
-
-        static Remains of(List<Pack> packs, boolean hadRemotePacks) {
-            return new Remains(
-                    packs.stream().mapToLong(Pack::baseOffset).min().orElse(0),
-                    packs.stream().mapToLong(Pack::nextOffset).max().orElse(0),
-                    !packs.stream().allMatch(Pack::isVerbatim),
-                    hadRemotePacks);
-        }
-
-        boolean overlaps(Pack pack) {
-            return pack.baseOffset() < toOffset && pack.nextOffset() > fromOffset;
-        }
-    }
-
     private final Replica replica;
     private final Compactor node;
     private final LocalBase local;
@@ -86,7 +69,7 @@ final class BaseLoss {
     /** Whether the topic's settings show that it is or was compacted. True until they are known. */
     private boolean isSetToCompact = true;
 
-    /** Empty until they are read. */
+    /** Empty unless the base is lost, and they are read. */
     private Optional<Remains> remains = Optional.empty();
 
     /** Whether an operator has accepted the loss of the base, at a time when the archive was known to lack a pack. */
@@ -195,7 +178,9 @@ final class BaseLoss {
         if (node.archive.isPresent() && archived.isEmpty()) {
             return Optional.of("the archive has not answered, and may have the records" + WITHOUT_ARCHIVE);
         }
-        isFlawAccepted |= held.isLost() && archived.filter(this::isFlawed).isPresent();
+        isFlawAccepted |= archived.map(this::withRemains)
+                .filter(base -> isFlawed(base) && exceedsRemains(base))
+                .isPresent();
         String records = isFlawAccepted ? "a part of the records" : "the records";
         return mendedByArchive().map(mended -> "the archive has " + records + ", and the repair goes on from there");
     }
@@ -233,15 +218,17 @@ final class BaseLoss {
 
     private void readRemains() {
         long groupId = replica.name().groupId();
-        Consumer<Remains> then = found -> {
-            remains = Optional.of(found);
-            local.release();
-        };
         local.claim();
         local.offload(
-                () -> Remains.of(Salvage.packsOn(local.shelf()), node.files.hadRemotePacks(groupId)),
-                then,
-                fault -> then.accept(Remains.UNREADABLE));
+                () -> Remains.on(local.shelf(), node.files.hadRemotePacks(groupId)),
+                found -> {
+                    remains = Optional.of(found);
+                    local.release();
+                },
+                fault -> {
+                    LOG.warn("{} on {}: {}", replica.name(), replica.context().self(), fault.getMessage());
+                    local.release();
+                });
     }
 
     private BucketShelf folder() {
@@ -263,22 +250,43 @@ final class BaseLoss {
 
     /**
      * Whether a disk may still have these records of a lost base. The members delete their packs too, so all packs count. But a
-     * tiered base may be too large to read, and an operator may give up what the members have left.
+     * tiered base may be too large to read.
      */
     private boolean mayRemain(Pack pack) {
-        return remains.filter(left -> left.overlaps(pack) || !(left.hadRemotePacks() || isFlawAccepted))
+        return remains.filter(left ->
+                        isFlawAccepted ? left.copyOf(pack).isPresent() : left.overlaps(pack) || !left.hadRemotePacks())
+                .isPresent();
+    }
+
+    /** Puts the packs that a lost base has left in the place of their flawed copies. */
+    private Manifest withRemains(Manifest archived) {
+        return archived.withPlaces(archived.packs().stream()
+                .flatMap(pack -> remains.flatMap(left -> left.copyOf(pack)).filter(copy -> isFlawed(pack)).stream())
+                .toList());
+    }
+
+    /** Whether a salvage of the remains would give up records that the archive has. */
+    private boolean exceedsRemains(Manifest archived) {
+        return remains.filter(left -> left.hadRemotePacks()
+                        || archived.packsAfter(replica.lowWatermark()).stream()
+                                .anyMatch(pack -> !left.overlaps(pack) && !isFlawed(pack)))
                 .isPresent();
     }
 
     private Optional<Manifest> mendedByArchive() {
         awaited = List.of();
         return node.archivedBase(replica.name().groupId())
+                .map(this::withRemains)
                 .flatMap(this::mendedBy)
                 .filter(mended -> !isFlawed(mended));
     }
 
     private boolean isFlawed(Manifest mended) {
         return node.archive.orElseThrow().isAnyFlawed(replica.name().groupId(), standIns(mended));
+    }
+
+    private boolean isFlawed(Pack archived) {
+        return node.archive.orElseThrow().isAnyFlawed(replica.name().groupId(), List.of(archived));
     }
 
     private void take(Manifest mended) {
@@ -336,7 +344,7 @@ final class BaseLoss {
 
     /** No sign is enough alone: settings can be unset, packs can be lost too, and the archive can be behind. */
     private boolean mayHaveBeenCompacted(Manifest archived) {
-        return isSetToCompact || remains.map(Remains::isCompacted).orElse(true) || archived.sweptOffset() > 0;
+        return isSetToCompact || remains.map(Remains::mayBeCompacted).orElse(true) || archived.sweptOffset() > 0;
     }
 
     private void giveUp(Consumer<Result<LostRecords>> answer) {

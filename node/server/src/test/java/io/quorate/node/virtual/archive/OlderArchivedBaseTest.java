@@ -229,55 +229,9 @@ class OlderArchivedBaseTest {
         assertTrue(answer instanceof Result.Ok, answer::toString);
     }
 
-    @ParameterizedTest(name = "the lost files end with {0}")
-    @ValueSource(strings = {Manifest.SUFFIX, ""})
-    @DisplayName("takes no archived base that lacks its packs, so that the intact replica keeps them;")
-    void flawedArchiveWithoutManifest(String suffix) {
-        deleteArchivedPacks();
-        loseFiles(suffix);
-        cluster.run(30_000);
-        assertDamagedWithoutWait();
-
-        inspected.restart(intact);
-
-        awaitRepair();
-        assertEquals(topic.nextOffset(), topic.rows(topic.leader()).size());
-    }
-
-    @Test
-    @DisplayName("keeps its own packs when it accepts the loss of its manifest, if the archive has lost them")
-    void salvagesOwnPacks() {
-        deleteArchivedPacks();
-        loseFiles(Manifest.SUFFIX);
-        cluster.run(30_000);
-
-        Result<LostRecords> answer = acceptLoss(Set.of(3));
-
-        assertTrue(answer instanceof Result.Ok, answer::toString);
-        awaitBases("the salvage", base -> base.remoteBytes() == 0);
-        assertTrue(servesSecret());
-    }
-
-    @Test
-    @DisplayName("takes what is left in the archive when it accepts the loss, if it has no packs of its own")
-    void takesFlawedArchive() {
-        deleteArchivedPacks();
-        loseFiles("");
-        cluster.run(30_000);
-
-        String refusal = refusalOfLoss(Set.of(3));
-
-        assertTrue(refusal.contains("the archive has a part of the records"), refusal);
-        awaitBases("the archived base", base -> base.remoteBytes() > 0);
-    }
-
-    private void deleteArchivedPacks() {
+    private void loseArchivedPacks() {
         String folder = "/" + topic.groupId + "/";
         assertTrue(archived.bucket.objects.keySet().removeIf(key -> key.contains(folder) && key.endsWith(Pack.SUFFIX)));
-    }
-
-    private void loseArchivedPacks() {
-        deleteArchivedPacks();
         // The leader reads them only when it would take them.
         refusalOfLoss(Set.of(3));
         cluster.run(30_000);

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.archive;
+
+import static io.quorate.node.virtual.CompactedTopic.TABLE;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.Pack;
+import io.quorate.node.virtual.ArchivedCluster;
+import io.quorate.node.virtual.CompactedTopic;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The base has the packs A, B and C, with one batch each. Nodes 1 and 2 lose their manifests. Node 3 is intact, and is down. */
+@DisplayName("A leader without its manifest, whose archive has lost a pack,")
+class LostManifestAndPackTest {
+    private static final String ALL = "ABC";
+
+    private final ArchivedCluster archived = new ArchivedCluster(3);
+    private final VirtualCluster cluster = archived.cluster;
+    private CompactedTopic topic;
+    private List<Pack> packs;
+
+    @BeforeEach
+    void tierAllPacks() {
+        archived.awaitReceipt();
+        topic = new CompactedTopic(
+                cluster,
+                TopicSettings.DEFAULT
+                        .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
+                        .with(TopicSetting.LOCAL_RETENTION_MS, 0L)
+                        .with(TopicSetting.SEGMENT_MS, 1_000L));
+        for (String letter : ALL.split("")) {
+            topic.put(Map.of("latest", letter, letter, valueOf(letter)));
+            awaitBases(base ->
+                    base.floor() == topic.nextOffset() && base.packs().stream().noneMatch(Pack::isLocal));
+        }
+        packs = topic.base(topic.leader()).manifest().packs();
+        assertEquals(ALL.length(), packs.size());
+    }
+
+    @ParameterizedTest(name = "the disks have {0}, and the bucket {1}")
+    @CsvSource({"ABC,AC", "ABC,''", "A,BC", "BC,AB"})
+    @DisplayName("repairs itself if it has that pack:")
+    void ownCopy(String onDisks, String inBucket) {
+        fetchBack();
+        keepOnly(onDisks, inBucket);
+
+        awaitBases(base -> true);
+
+        assertEquals(ALL, served());
+    }
+
+    @Test
+    @DisplayName("waits for the silent replica, which would delete that pack")
+    void silentReplica() {
+        fetchBack();
+        keepOnly("", "AC");
+        assertWaits();
+
+        cluster.node(3).start();
+
+        awaitBases(base -> true);
+        assertEquals(ALL, served());
+    }
+
+    @ParameterizedTest(name = "the disks have {0}, and the bucket {1}")
+    @CsvSource({"'',AC,AC", "A,AC,AC", "A,C,AC", "AC,'',AC"})
+    @DisplayName("keeps all other packs when the loss is accepted:")
+    void nowhere(String onDisks, String inBucket, String left) {
+        fetchBack();
+        keepOnly(onDisks, inBucket);
+        assertWaits();
+
+        acceptLoss();
+
+        awaitBases(base -> true);
+        assertEquals(left, served());
+    }
+
+    @Test
+    @DisplayName(
+            "keeps its own packs when the loss is accepted, if compaction has made them and they cover the archive's")
+    void newerPacks() {
+        fetchBack();
+        archived.bucket.trouble = ArchiveTrouble.Kind.ABSENT;
+        alter(TopicSettings.DEFAULT
+                .compacted()
+                .with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.0)
+                .asChange());
+        topic.awaitCompacted();
+        keepOnly(ALL, "AB");
+        assertWaits();
+
+        assertInstanceOf(Result.Ok.class, acceptLoss());
+
+        awaitBases(base -> true);
+        topic.assertEqualTables();
+    }
+
+    @Test
+    @DisplayName("takes the other packs of a tiered topic without waiting")
+    void tiered() {
+        keepOnly("", "AC");
+
+        awaitBases(base -> true);
+
+        assertEquals("AC", served());
+    }
+
+    private static String valueOf(String letter) {
+        return "the value in " + letter;
+    }
+
+    private void fetchBack() {
+        alter(TopicSettings.Change.NONE.with(TopicSetting.REMOTE_STORAGE_ENABLE, false));
+        awaitBases(base -> base.remoteBytes() == 0);
+    }
+
+    private void alter(TopicSettings.Change change) {
+        cluster.alter(TABLE.topic(), change, 0).value();
+    }
+
+    private void awaitBases(Predicate<Manifest> condition) {
+        topic.await("whole bases", () -> cluster.running().stream()
+                .map(topic::base)
+                .allMatch(held -> held.isWhole() && held.floor() > 0 && condition.test(held.manifest())));
+    }
+
+    private List<Pack> allBut(String letters) {
+        return packs.stream().filter(pack -> !letters.contains(letterOf(pack))).toList();
+    }
+
+    private String letterOf(Pack pack) {
+        return String.valueOf(ALL.charAt(packs.indexOf(pack)));
+    }
+
+    private void keepOnly(String onDisks, String inBucket) {
+        cluster.run(2_000);
+        cluster.all().forEach(VirtualNode::kill);
+        archived.bucket.trouble = null;
+        for (Pack pack : allBut(inBucket)) {
+            // The archive would mend the pack from any other object with these records.
+            String value = valueOf(letterOf(pack));
+            assertTrue(
+                    archived.bucket.objects.values().removeIf(bytes -> new String(bytes, ISO_8859_1).contains(value)));
+        }
+        List<String> lost = allBut(onDisks).stream().map(Pack::name).toList();
+        for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
+            node.disk().list(topic.baseDirectory()).stream()
+                    .filter(file -> file.endsWith(Manifest.SUFFIX) || lost.contains(file))
+                    .forEach(file -> node.disk().lose(topic.baseDirectory().resolve(file)));
+            node.start();
+        }
+    }
+
+    private void assertWaits() {
+        cluster.run(30_000);
+        assertFalse(topic.base(topic.leader()).isWhole(), "the leader has taken the archived base");
+    }
+
+    private Result<LostRecords> acceptLoss() {
+        List<Result<LostRecords>> answers = new ArrayList<>();
+        topic.leader().api().acceptLoss(TABLE, Set.of(3), answers::add);
+        topic.await("an answer", () -> !answers.isEmpty());
+        return answers.get(0);
+    }
+
+    /** The letters of the packs whose batch the leader serves. */
+    private String served() {
+        return packs.stream().filter(this::isServed).map(this::letterOf).collect(Collectors.joining());
+    }
+
+    private boolean isServed(Pack pack) {
+        ReadSpec spec = new ReadSpec(
+                new ReadSpec.From.Offset(pack.baseOffset()),
+                OptionalLong.of(pack.nextOffset()),
+                0,
+                false,
+                ReadConsistency.LOCAL);
+        List<StoredBatch> read = cluster.read(topic.leader(), TABLE, spec).entries;
+        return read.stream()
+                .anyMatch(batch -> batch.baseOffset() == pack.baseOffset() && batch.nextOffset() == pack.nextOffset());
+    }
+}
