@@ -13,8 +13,12 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
 import io.quorate.client.LogRecord;
-import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
@@ -33,6 +37,9 @@ import io.quorate.client.transaction.Transaction;
 import io.quorate.client.transaction.TransactionInfo;
 import io.quorate.client.transaction.TransactionInfo.State;
 import io.quorate.client.transaction.TransactionalProducer;
+import io.quorate.v1.AppendRequest;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.PlainRecords;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,6 +68,8 @@ class TransactTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final ConsumerConfig ONE_BY_ONE =
             ConsumerConfig.DEFAULT.withMaxPollRecords(1).withCommitInterval(Duration.ofMillis(5));
+    private static final Metadata.Key<String> RETRYABLE =
+            Metadata.Key.of("quorate-retryable", Metadata.ASCII_STRING_MARSHALLER);
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private TestCluster cluster;
@@ -659,12 +668,37 @@ class TransactTest {
 
     private GroupConsumer memberWith(ConsumerConfig config, String... values) {
         cluster.createTopic(input, 1);
-        // One batch, so that a poll can have all records.
-        try (Producer plain = client.producer(input, ProducerConfig.DEFAULT.withLinger(PATIENCE))) {
-            List.of(values).forEach(value -> plain.send(record(value)));
-            plain.flush();
-        }
+        appendOneBatch(values);
         return client.consumer(name, input, config);
+    }
+
+    /** A poll can then have all records. An idle producer may send its first record alone, whatever its linger. */
+    private void appendOneBatch(String... values) {
+        AppendRequest.Builder request = AppendRequest.newBuilder().setTopic(input);
+        PlainRecords.Builder records = request.getRecordsBuilder().setProducerId(1);
+        List.of(values).forEach(value -> records.addRecordsBuilder().setValue(ByteString.copyFromUtf8(value)));
+        ManagedChannel channel = ManagedChannelBuilder.forTarget(
+                        cluster.leader(input, 0).address())
+                .usePlaintext()
+                .build();
+        try {
+            while (true) {
+                try {
+                    assertEquals(
+                            values.length,
+                            LogServiceGrpc.newBlockingStub(channel)
+                                    .append(request.build())
+                                    .getResult()
+                                    .getNextOffset());
+                    return;
+                } catch (StatusRuntimeException refusal) {
+                    // The first leader of a new topic may hand over.
+                    assertEquals("true", refusal.getTrailers().get(RETRYABLE), refusal::toString);
+                }
+            }
+        } finally {
+            channel.shutdownNow();
+        }
     }
 
     private static String next(GroupConsumer member) {
