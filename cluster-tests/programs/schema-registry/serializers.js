@@ -23,22 +23,25 @@ for (const method of ['getBySubjectAndId', 'getSchemaMetadata']) {
   const ask = client[method].bind(client);
   client[method] = (/** @type {unknown[]} */ ...all) => ask(...all.filter(each => each !== 'serialized'));
 }
+// Apicurio has no route for associations, which the default strategy asks for. It leaves some requests for such routes unanswered.
+const BY_TOPIC = {subjectNameStrategyType: 'TOPIC'};
 const types = createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(`${generated}/descriptors`)));
 const same = (/** @type {unknown} */ value) => JSON.stringify(value);
 
 /** @param {number} version @param {object} record */
 async function avro(version, record) {
   const {id} = await client.getSchemaMetadata('avro-value', version);
-  return [new AvroSerializer(client, SerdeType.VALUE, {useSchemaId: id}), new AvroDeserializer(client, SerdeType.VALUE, {}), record, same];
+  const serializer = new AvroSerializer(client, SerdeType.VALUE, {...BY_TOPIC, useSchemaId: id});
+  return [serializer, new AvroDeserializer(client, SerdeType.VALUE, BY_TOPIC), record, same];
 }
 
 /** It registers its own descriptor. @param {string} name @param {object} fields */
 function protobuf(name, fields) {
   const type = types.getMessage(name);
-  const serializer = new ProtobufSerializer(client, SerdeType.VALUE, {autoRegisterSchemas: true});
+  const serializer = new ProtobufSerializer(client, SerdeType.VALUE, {...BY_TOPIC, autoRegisterSchemas: true});
   serializer.registry.add(type);
   const shown = (/** @type {{$typeName: string}} */ message) => [message.$typeName, toBinary(type, message)];
-  return [serializer, new ProtobufDeserializer(client, SerdeType.VALUE, {}), create(type, fields), shown];
+  return [serializer, new ProtobufDeserializer(client, SerdeType.VALUE, BY_TOPIC), create(type, fields), shown];
 }
 
 // This serializer knows no logical types, so decimals are bytes and times are numbers.
@@ -58,8 +61,8 @@ const cases = {
   }),
   'protobuf-line': protobuf('shop.Order.Line', line),
   'json-order': [
-    new JsonSerializer(client, SerdeType.VALUE, {useLatestVersion: true, validate: true}),
-    new JsonDeserializer(client, SerdeType.VALUE, {validate: true}),
+    new JsonSerializer(client, SerdeType.VALUE, {...BY_TOPIC, useLatestVersion: true, validate: true}),
+    new JsonDeserializer(client, SerdeType.VALUE, {...BY_TOPIC, validate: true}),
     {id: 7, to: {zip: '0123'}},
     same,
   ],

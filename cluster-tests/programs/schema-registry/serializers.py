@@ -5,7 +5,6 @@
 
 DIRECTORY has the code that protoc has generated.
 """
-import faulthandler
 import sys
 from datetime import date, datetime, timezone
 from decimal import Decimal
@@ -18,8 +17,6 @@ from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSe
 from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 
-# A hang ends with the stack of each thread, before the test loses its patience.
-faulthandler.dump_traceback_later(240, exit=True)
 url, generated, *given = sys.argv[1:]
 sys.path.insert(0, generated)
 # The generated code imports Confluent's decimal by the name of its file.
@@ -31,6 +28,8 @@ client = SchemaRegistryClient({"url": url})
 get_schema, get_version = client.get_schema, client.get_version
 client.get_version = lambda subject, version, deleted=False, fmt=None: get_version(subject, version, deleted)
 client.get_schema = lambda schema_id, subject_name=None, fmt=None: get_schema(schema_id, subject_name)
+# Apicurio has no route for associations, which the default strategy asks for. It leaves some requests for such routes unanswered.
+BY_TOPIC = {"subject.name.strategy.type": "TOPIC"}
 AT = datetime(2026, 3, 1, 12, 0, 0, 500_000, timezone.utc)
 
 
@@ -44,11 +43,12 @@ def schema(file, kind, reference=None):
 
 
 def avro(file, record):
-    return AvroSerializer(client, schema(file, "AVRO", ("shop.Money", "money.avsc"))), AvroDeserializer(client), record
+    serializer = AvroSerializer(client, schema(file, "AVRO", ("shop.Money", "money.avsc")), conf=BY_TOPIC)
+    return serializer, AvroDeserializer(client, conf=BY_TOPIC), record
 
 
 def protobuf(message):
-    return ProtobufSerializer(type(message), client), ProtobufDeserializer(type(message), schema_registry_client=client), message
+    return ProtobufSerializer(type(message), client, BY_TOPIC), ProtobufDeserializer(type(message), BY_TOPIC, client), message
 
 
 first = {"id": 2**53 - 2, "total": {"amount": Decimal("-123456789012345678.90")}}
@@ -62,7 +62,11 @@ cases = {
     "avro-2": avro("order-2.avsc", second),
     "protobuf-order": protobuf(order),
     "protobuf-line": protobuf(line),
-    "json-order": (JSONSerializer(json_schema, client), JSONDeserializer(None, schema_registry_client=client), {"id": 7, "to": {"zip": "0123"}}),
+    "json-order": (
+        JSONSerializer(json_schema, client, conf=BY_TOPIC),
+        JSONDeserializer(None, schema_registry_client=client, conf=BY_TOPIC),
+        {"id": 7, "to": {"zip": "0123"}},
+    ),
 }
 
 written = dict(each.split("=") for each in given)
