@@ -91,10 +91,10 @@ class OlderCopiesFirstTest {
                 .batches()
                 .size();
         boolean isLost = kept == 1 && TARGET.stream().anyMatch(withNewer::contains);
-        assertEquals(
-                isLost,
-                seen.warnings().stream().anyMatch(warning -> warning.contains("t/0")),
-                seen.warnings()::toString);
+        // Node 3 sets its older copy aside if it leaves before a leader has compared it. That tells of no loss.
+        Stream<String> ofLoss = seen.warnings().stream()
+                .filter(warning -> withNewer.contains(3) || !warning.startsWith("node 3: keeps "));
+        assertEquals(isLost, ofLoss.anyMatch(warning -> warning.contains("t/0")), seen.warnings()::toString);
 
         if (seen.explain(T0).toString().contains("let `quorate recover` go on")) {
             operator.stopAll();
