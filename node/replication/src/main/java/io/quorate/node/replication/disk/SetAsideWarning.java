@@ -39,6 +39,9 @@ public final class SetAsideWarning {
 
     private int lastCount;
 
+    /** The groups that the warning could not name, because the node had not replayed its registry yet. */
+    private List<Long> unnamed = List.of();
+
     private record Kept(List<String> names, long bytes) {}
 
     /**
@@ -64,10 +67,11 @@ public final class SetAsideWarning {
         this.warnings = warnings;
     }
 
-    /** Updates the warning ahead of its time if the number of logs that this process has set aside has changed. */
+    /** Updates the warning ahead of its time if this process has set further logs aside, or has learned their partitions. */
     public void onCount(int count) {
-        if (count != lastCount) {
+        if (count != lastCount || unnamed.stream().anyMatch(this::isKnown)) {
             lastCount = count;
+            unnamed = List.of();
             update();
         }
     }
@@ -77,10 +81,21 @@ public final class SetAsideWarning {
         loop.offload(
                 executor,
                 this::measure,
-                found -> found.ifPresentOrElse(
-                        kept -> warnings.raise(SUBJECT, describe(kept.names(), kept.bytes())),
-                        () -> warnings.clear(SUBJECT)),
+                found -> found.ifPresentOrElse(this::raise, () -> warnings.clear(SUBJECT)),
                 fault -> warnings.raise(SUBJECT, fault.getMessage() + "; the node tries again in a minute"));
+    }
+
+    private void raise(Kept kept) {
+        unnamed = kept.names().stream()
+                .filter(name -> name.startsWith("group-"))
+                .map(SetAsideWarning::groupIdOf)
+                .filter(groupId -> !isKnown(groupId))
+                .toList();
+        warnings.raise(SUBJECT, describe(kept.names(), kept.bytes()));
+    }
+
+    private boolean isKnown(long groupId) {
+        return partitions.apply(groupId).isPresent() || hasNoTopic.test(groupId);
     }
 
     private Optional<Kept> measure() {
@@ -116,7 +131,10 @@ public final class SetAsideWarning {
                 .filter(name -> name.startsWith("group-"))
                 .flatMap(name -> partitions.apply(groupIdOf(name)).map(found -> found.label() + " in " + name).stream())
                 .toList();
-        return logs.isEmpty() ? "" : ", with a former log of " + DirectoryAdvice.names(logs);
+        return logs.isEmpty()
+                ? ""
+                : ", with a former log of " + DirectoryAdvice.names(logs)
+                        + "; such a log may have acknowledged records that its partition lacks, above all after a restore";
     }
 
     private static long groupIdOf(String name) {

@@ -425,7 +425,7 @@ class RestoreOrderTest {
         startNewest();
 
         assertTrue(isSetAside(1, "newer2"));
-        assertWarnsOf("set-aside/group-1-1");
+        assertWarnsOf("t/0 in group-1-1; such a log may have acknowledged records");
     }
 
     @Test
