@@ -334,7 +334,7 @@ class BackupTest {
         assertTrue(plan.describe().contains("single/0: no copy; it starts empty"), plan.describe()::toString);
         operator.recover(plan, 1, 2, 3);
         ReusedOffsetsTest.assertToldApart(cluster, single, lost);
-        assertFalse(warnings().contains("single/0"), this::warnings);
+        assertFalse(warnings().contains("no node has the log of"), this::warnings);
     }
 
     private void moveSingleTo(int node) {
