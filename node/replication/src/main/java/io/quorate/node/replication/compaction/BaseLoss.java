@@ -23,6 +23,7 @@ import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
 import io.quorate.wire.CodecUnavailableException;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -77,8 +78,8 @@ final class BaseLoss {
 
     private boolean isVerifying;
 
-    /** The packs of the archive that were read for the present repair. */
-    private List<Pack> verified = List.of();
+    /** The packs of the archive that the present repair has found intact. */
+    private final Set<Pack> verified = new LinkedHashSet<>();
 
     BaseLoss(Replica replica, Compactor node, LocalBase local, Members members) {
         this.replica = replica;
@@ -130,6 +131,7 @@ final class BaseLoss {
         if (replica.base().isWhole() || !replica.isReadyLeader()) {
             awaited = List.of();
             remains = Optional.empty();
+            verified.clear();
         }
         Request request = waiting;
         if (request == null || (local.isInUse() && !local.isFree())) {
@@ -192,28 +194,44 @@ final class BaseLoss {
             return;
         }
         mendedByArchive().filter(mended -> !isVerifying).ifPresent(mended -> {
-            List<Pack> packs = standIns(mended);
-            if (packs.equals(verified)) {
+            List<Pack> unread = standIns(mended).stream()
+                    .filter(pack -> !verified.contains(pack))
+                    .toList();
+            if (unread.isEmpty()) {
                 take(mended);
-                return;
+            } else {
+                verify(unread.iterator());
             }
-            // A damaged file still has most of its records, so it goes only for a copy that is intact.
-            List<ArchivedObject> copies = packs.stream().map(ArchivedObject::of).toList();
-            Archive archive = node.archive.orElseThrow();
-            BucketShelf folder = folder();
-            isVerifying = true;
-            replica.context()
-                    .loop()
-                    .offload(
-                            archive.setup().uploads(),
-                            () -> Archive.contained(folder, new ObjectReading(folder, copies)::finish),
-                            faults -> {
-                                isVerifying = false;
-                                faults.keySet().forEach(object -> archive.suspect(folder.keyOf(object.name())));
-                                verified = faults.isEmpty() ? packs : List.of();
-                            },
-                            fault -> isVerifying = false);
         });
+    }
+
+    /**
+     * A damaged file still has most of its records, so it goes only for a copy that is intact. Each pack is a task of its own, because
+     * a tiered base can take hours, and uploads must go on meanwhile.
+     */
+    private void verify(Iterator<Pack> unread) {
+        isVerifying =
+                unread.hasNext() && replica.isReadyLeader() && !replica.base().isWhole();
+        if (!isVerifying) {
+            return;
+        }
+        Pack pack = unread.next();
+        Archive archive = node.archive.orElseThrow();
+        BucketShelf folder = folder();
+        replica.context()
+                .loop()
+                .offload(
+                        archive.setup().uploads(),
+                        () -> Archive.contained(
+                                folder, new ObjectReading(folder, List.of(ArchivedObject.of(pack)))::finish),
+                        faults -> {
+                            faults.keySet().forEach(object -> archive.suspect(folder.keyOf(object.name())));
+                            if (faults.isEmpty()) {
+                                verified.add(pack);
+                            }
+                            verify(unread);
+                        },
+                        fault -> isVerifying = false);
     }
 
     private void readRemains() {
@@ -249,12 +267,14 @@ final class BaseLoss {
     }
 
     /**
-     * Whether a disk may still have these records of a lost base. The members delete their packs too, so all packs count. But a
-     * tiered base may be too large to read.
+     * Whether a disk may still have these records of a lost base. The log has those above the floor. Nothing tells which packs
+     * the other members would delete.
      */
     private boolean mayRemain(Pack pack) {
-        return remains.filter(left ->
-                        isFlawAccepted ? left.copyOf(pack).isPresent() : left.overlaps(pack) || !left.hadRemotePacks())
+        boolean isInLog = pack.nextOffset() > replica.base().floor();
+        return remains.filter(left -> isFlawAccepted
+                        ? left.copyOf(pack).isPresent()
+                        : isInLog || left.overlaps(pack) || !members.others().isEmpty())
                 .isPresent();
     }
 
@@ -290,7 +310,6 @@ final class BaseLoss {
     }
 
     private void take(Manifest mended) {
-        verified = List.of();
         long term = replica.core().term();
         long random = node.prng.nextLong();
         Consumer<StorageException> onFault = fault -> {

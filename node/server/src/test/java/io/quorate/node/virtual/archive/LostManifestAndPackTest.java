@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.LogStoreConfig;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.ReadConsistency;
@@ -29,24 +30,32 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The base has the packs A, B and C, with one batch each. Nodes 1 and 2 lose their manifests. Node 3 is intact, and is down. */
 @DisplayName("A leader without its manifest, whose archive has lost a pack,")
 class LostManifestAndPackTest {
     private static final String ALL = "ABC";
+    private static final int SEGMENT_BYTES = 64 << 10;
 
-    private final ArchivedCluster archived = new ArchivedCluster(3);
-    private final VirtualCluster cluster = archived.cluster;
+    /** Packs come back from the bucket a segment's size at a time, and two of them reach it. */
+    private static final int PADDING = SEGMENT_BYTES * 2 / 3;
+
+    private ArchivedCluster archived;
+    private VirtualCluster cluster;
     private CompactedTopic topic;
     private List<Pack> packs;
 
-    @BeforeEach
-    void tierAllPacks() {
+    private void tier(int replicas) {
+        archived = ArchivedCluster.stopped(replicas);
+        cluster = archived.cluster;
+        cluster.logStore = new LogStoreConfig(SEGMENT_BYTES, 0, 4 << 10);
+        cluster.all().forEach(node -> cluster.configure(node.id().value(), replicas, false));
+        archived.start();
         archived.awaitReceipt();
         topic = new CompactedTopic(
                 cluster,
@@ -55,7 +64,7 @@ class LostManifestAndPackTest {
                         .with(TopicSetting.LOCAL_RETENTION_MS, 0L)
                         .with(TopicSetting.SEGMENT_MS, 1_000L));
         for (String letter : ALL.split("")) {
-            topic.put(Map.of("latest", letter, letter, valueOf(letter)));
+            put(letter);
             awaitBases(base ->
                     base.floor() == topic.nextOffset() && base.packs().stream().noneMatch(Pack::isLocal));
         }
@@ -122,9 +131,56 @@ class LostManifestAndPackTest {
         topic.assertEqualTables();
     }
 
+    @ParameterizedTest(name = "the disks have {0}, and the bucket {1}")
+    @CsvSource({"'',AC", "C,A"})
+    @DisplayName("waits for the silent replica also if that pack is among the few that have come back from the bucket:")
+    void partlyFetched(String onDisks, String inBucket) {
+        fetchBackAllButFirst();
+        keepOnly(onDisks, inBucket);
+        assertWaits();
+
+        cluster.node(3).start();
+
+        awaitBases(base -> true);
+        assertEquals(ALL, served());
+    }
+
+    @ParameterizedTest(name = "the disks have {0}, and the bucket {1}")
+    @CsvSource({"'',AC,AC", "C,A,AC"})
+    @DisplayName("keeps the other packs of a partly remote base when the loss is accepted:")
+    void nowherePartlyFetched(String onDisks, String inBucket, String left) {
+        fetchBackAllButFirst();
+        keepOnly(onDisks, inBucket);
+        assertWaits();
+
+        acceptLoss();
+
+        awaitBases(base -> true);
+        assertEquals(left, served());
+    }
+
+    @ParameterizedTest(name = "{0} replicas")
+    @ValueSource(ints = {1, 3})
+    @DisplayName("keeps its log until that pack is mended from it:")
+    void stillInLog(int replicas) {
+        tier(replicas);
+        archiveButKeepInLog("DE");
+        keepOnly("", "ABCDE");
+        // No list shows this damage.
+        archived.bucket.objects.values().stream()
+                .filter(bytes -> has(bytes, "E"))
+                .forEach(bytes -> bytes[bytes.length / 2] ^= 1);
+
+        awaitBases(base -> true);
+        cluster.run(30_000);
+
+        assertEquals("ABCDE", served());
+    }
+
     @Test
-    @DisplayName("takes the other packs of a tiered topic without waiting")
-    void tiered() {
+    @DisplayName("takes the other packs without waiting if no disk can have that pack")
+    void onlyReplica() {
+        tier(1);
         keepOnly("", "AC");
 
         awaitBases(base -> true);
@@ -132,11 +188,64 @@ class LostManifestAndPackTest {
         assertEquals("AC", served());
     }
 
+    @Test
+    @DisplayName("goes on with the next pack after each fault of the bucket")
+    void failingBucket() {
+        tier(3);
+        keepOnly("", ALL);
+
+        // The bucket never has all packs at once.
+        for (Pack pack : packs) {
+            archived.bucket.failing = key -> isOfPacks(key) && !key.endsWith(objectOf(pack));
+            cluster.run(30_000);
+        }
+
+        assertTrue(topic.base(topic.leader()).isWhole());
+    }
+
+    private void fetchBackAllButFirst() {
+        tier(3);
+        archived.bucket.failing = key -> key.endsWith(objectOf(packs.get(0)));
+        alter(TopicSettings.Change.NONE.with(TopicSetting.REMOTE_STORAGE_ENABLE, false));
+        awaitBases(base -> base.remoteBytes() == packs.get(0).bytes());
+    }
+
+    private void archiveButKeepInLog(String letters) {
+        alter(TopicSettings.Change.NONE.with(TopicSetting.LOCAL_RETENTION_MS, 3_600_000L));
+        for (String letter : letters.split("")) {
+            put(letter);
+            topic.await("a full pack", () -> archivedBase().floor() == topic.nextOffset());
+        }
+        packs = archivedBase().packs();
+        assertEquals(ALL.length() + letters.length(), packs.size());
+    }
+
+    private String objectOf(Pack pack) {
+        return pack.location().orElseThrow().name(Pack.SUFFIX);
+    }
+
+    private boolean isOfPacks(String key) {
+        return packs.stream().map(this::objectOf).anyMatch(key::endsWith);
+    }
+
+    private Manifest archivedBase() {
+        return archived.log(topic.groupId).newestManifest().base();
+    }
+
+    private static boolean has(byte[] object, String letter) {
+        return new String(object, ISO_8859_1).contains(valueOf(letter));
+    }
+
+    private void put(String letter) {
+        topic.put(Map.of("latest", letter, letter, valueOf(letter) + " ".repeat(PADDING)));
+    }
+
     private static String valueOf(String letter) {
         return "the value in " + letter;
     }
 
     private void fetchBack() {
+        tier(3);
         alter(TopicSettings.Change.NONE.with(TopicSetting.REMOTE_STORAGE_ENABLE, false));
         awaitBases(base -> base.remoteBytes() == 0);
     }
@@ -156,21 +265,20 @@ class LostManifestAndPackTest {
     }
 
     private String letterOf(Pack pack) {
-        return String.valueOf(ALL.charAt(packs.indexOf(pack)));
+        return Character.toString('A' + packs.indexOf(pack));
     }
 
     private void keepOnly(String onDisks, String inBucket) {
         cluster.run(2_000);
         cluster.all().forEach(VirtualNode::kill);
         archived.bucket.trouble = null;
+        archived.bucket.failing = key -> false;
         for (Pack pack : allBut(inBucket)) {
             // The archive would mend the pack from any other object with these records.
-            String value = valueOf(letterOf(pack));
-            assertTrue(
-                    archived.bucket.objects.values().removeIf(bytes -> new String(bytes, ISO_8859_1).contains(value)));
+            assertTrue(archived.bucket.objects.values().removeIf(bytes -> has(bytes, letterOf(pack))));
         }
         List<String> lost = allBut(onDisks).stream().map(Pack::name).toList();
-        for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
+        for (VirtualNode node : cluster.all().stream().limit(2).toList()) {
             node.disk().list(topic.baseDirectory()).stream()
                     .filter(file -> file.endsWith(Manifest.SUFFIX) || lost.contains(file))
                     .forEach(file -> node.disk().lose(topic.baseDirectory().resolve(file)));
