@@ -96,7 +96,9 @@ public final class BaseKeeper {
         this.local = new LocalBase(replica, node.files, this::onHeld);
         this.members = new Members(replica);
         this.gate = new Gate(replica);
-        this.loss = new BaseLoss(replica, node, local, members);
+        this.loss = new BaseLoss(replica, node, local, members, base -> tiering.map(
+                        found -> tieringPolicy().releasedOffset(found, base))
+                .orElse(0L));
     }
 
     public void configure(TopicSettings topic) {
@@ -200,10 +202,11 @@ public final class BaseKeeper {
         // An open transaction and a minimum lag are the team's own doing.
         boolean lags = settings.filter(found -> found.minLagMillis() > 0).isPresent();
         long packable = lags ? replica.base().floor() : partition.log().stableOffset();
-        return Math.min(
-                packable,
-                new TieringPolicy(replica, node.archive, node.limits, members::others, room::pushedOutOffset)
-                        .leavingOffset(tiering.get()));
+        return Math.min(packable, tieringPolicy().leavingOffset(tiering.get()));
+    }
+
+    private TieringPolicy tieringPolicy() {
+        return new TieringPolicy(replica, node.archive, node.limits, members::others, room::pushedOutOffset);
     }
 
     /** Each replica seals on its own, because it deletes only whole segments. */

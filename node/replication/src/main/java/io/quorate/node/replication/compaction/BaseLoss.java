@@ -9,8 +9,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.archive.Archive;
-import io.quorate.node.replication.archive.ArchivedObject;
-import io.quorate.node.replication.archive.ObjectReading;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
@@ -22,13 +20,14 @@ import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.log.TermStarts;
 import io.quorate.wire.CodecUnavailableException;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +51,8 @@ final class BaseLoss {
     private final Compactor node;
     private final LocalBase local;
     private final Members members;
+    private final ToLongFunction<Manifest> releasedOffset;
+    private final StandInCheck check;
 
     /** It waits until no copy uses the files. */
     private @Nullable Request waiting;
@@ -76,16 +77,19 @@ final class BaseLoss {
     /** Whether an operator has accepted the loss of the base, at a time when the archive was known to lack a pack. */
     private boolean isFlawAccepted;
 
-    private boolean isVerifying;
-
-    /** The packs of the archive that the present repair has found intact. */
-    private final Set<Pack> verified = new LinkedHashSet<>();
-
-    BaseLoss(Replica replica, Compactor node, LocalBase local, Members members) {
+    /** @param releasedOffset tells which records of a base the local retention lets go; 0 unless the topic is tiered */
+    BaseLoss(
+            Replica replica,
+            Compactor node,
+            LocalBase local,
+            Members members,
+            ToLongFunction<Manifest> releasedOffset) {
         this.replica = replica;
         this.node = node;
         this.local = local;
         this.members = members;
+        this.releasedOffset = releasedOffset;
+        this.check = new StandInCheck(replica);
     }
 
     void configure(TopicSettings topic) {
@@ -131,7 +135,7 @@ final class BaseLoss {
         if (replica.base().isWhole() || !replica.isReadyLeader()) {
             awaited = List.of();
             remains = Optional.empty();
-            verified.clear();
+            check.reset();
         }
         Request request = waiting;
         if (request == null || (local.isInUse() && !local.isFree())) {
@@ -176,15 +180,16 @@ final class BaseLoss {
                 return Optional.of("node " + peer.value() + " has the records, and the repair goes on from there");
             }
         }
-        Optional<Manifest> archived = node.archivedBase(replica.name().groupId());
+        Optional<Manifest> archived = archivedBase();
         if (node.archive.isPresent() && archived.isEmpty()) {
             return Optional.of("the archive has not answered, and may have the records" + WITHOUT_ARCHIVE);
         }
-        isFlawAccepted |= archived.map(this::withRemains)
-                .filter(base -> isFlawed(base) && exceedsRemains(base))
-                .isPresent();
+        isFlawAccepted |=
+                archived.filter(base -> isFlawed(base) && exceedsRemains(base)).isPresent();
         String records = isFlawAccepted ? "a part of the records" : "the records";
-        return mendedByArchive().map(mended -> "the archive has " + records + ", and the repair goes on from there");
+        return mendedByArchive().map(mended -> check.fault()
+                .map(fault -> "the archive may have " + records + ", but cannot be read: " + fault + WITHOUT_ARCHIVE)
+                .orElse("the archive has " + records + ", and the repair goes on from there"));
     }
 
     /** Only on a leader whose files are free, when no member can mend its base or take the lead now. */
@@ -193,45 +198,10 @@ final class BaseLoss {
             readRemains();
             return;
         }
-        mendedByArchive().filter(mended -> !isVerifying).ifPresent(mended -> {
-            List<Pack> unread = standIns(mended).stream()
-                    .filter(pack -> !verified.contains(pack))
-                    .toList();
-            if (unread.isEmpty()) {
-                take(mended);
-            } else {
-                verify(unread.iterator());
-            }
-        });
-    }
-
-    /**
-     * A damaged file still has most of its records, so it goes only for a copy that is intact. Each pack is a task of its own, because
-     * a tiered base can take hours, and uploads must go on meanwhile.
-     */
-    private void verify(Iterator<Pack> unread) {
-        isVerifying =
-                unread.hasNext() && replica.isReadyLeader() && !replica.base().isWhole();
-        if (!isVerifying) {
-            return;
-        }
-        Pack pack = unread.next();
-        Archive archive = node.archive.orElseThrow();
-        BucketShelf folder = folder();
-        replica.context()
-                .loop()
-                .offload(
-                        archive.setup().uploads(),
-                        () -> Archive.contained(
-                                folder, new ObjectReading(folder, List.of(ArchivedObject.of(pack)))::finish),
-                        faults -> {
-                            faults.keySet().forEach(object -> archive.suspect(folder.keyOf(object.name())));
-                            if (faults.isEmpty()) {
-                                verified.add(pack);
-                            }
-                            verify(unread);
-                        },
-                        fault -> isVerifying = false);
+        // A damaged file still has most of its records, so it goes only for a copy that is intact.
+        mendedByArchive()
+                .filter(mended -> check.areIntact(node.archive.orElseThrow(), folder(), standIns(mended)))
+                .ifPresent(this::take);
     }
 
     private void readRemains() {
@@ -259,23 +229,41 @@ final class BaseLoss {
     private List<Pack> standIns(Manifest mended) {
         Manifest own = replica.base().manifest();
         Set<Pack> held = new LinkedHashSet<>(own.packs());
+        long released = members.others().isEmpty() ? Long.MAX_VALUE : releasedOffset.applyAsLong(mended);
         return mended.packsAfter(replica.lowWatermark()).stream()
                 .filter(pack -> !pack.isLocal()
                         && !held.contains(pack)
-                        && (!replica.base().isLost() || mayRemain(pack)))
+                        && (!replica.base().isLost() || mayRemain(pack, released)))
                 .toList();
     }
 
     /**
-     * Whether a disk may still have these records of a lost base. The log has those above the floor. Nothing tells which packs
-     * the other members would delete.
+     * Whether a disk may still have these records of a lost base. A joined pack can reach into the log.
+     *
+     * @param released the other members need not keep the records before this offset
      */
-    private boolean mayRemain(Pack pack) {
-        boolean isInLog = pack.nextOffset() > replica.base().floor();
-        return remains.filter(left -> isFlawAccepted
-                        ? left.copyOf(pack).isPresent()
-                        : isInLog || left.overlaps(pack) || !members.others().isEmpty())
+    private boolean mayRemain(Pack pack, long released) {
+        boolean isKept = pack.nextOffset() > Math.min(released, replica.base().floor());
+        return remains.filter(left -> isFlawAccepted ? left.copyOf(pack).isPresent() : isKept || left.overlaps(pack))
                 .isPresent();
+    }
+
+    private Optional<Manifest> archivedBase() {
+        return node.archivedBase(replica.name().groupId()).map(this::withoutLog).map(this::withRemains);
+    }
+
+    /** Leaves out the packs that were made from entries above the floor. The log has those, and new ones may come all the time. */
+    private Manifest withoutLog(Manifest archived) {
+        TermStarts terms = replica.core().terms();
+        for (Pack pack : archived.packsAfter(replica.keepFromOffset())) {
+            long before = pack.location().orElseThrow().firstIndex() - 1;
+            if (pack.baseOffset() >= replica.base().floor() && before > 0 && terms.knows(before)) {
+                return archived.withPacks(
+                                archived.packs().subList(0, archived.packs().indexOf(pack)), pack.baseOffset())
+                        .withFloorEntry(new EntryId(terms.termAt(before), before));
+            }
+        }
+        return archived;
     }
 
     /** Puts the packs that a lost base has left in the place of their flawed copies. */
@@ -295,10 +283,7 @@ final class BaseLoss {
 
     private Optional<Manifest> mendedByArchive() {
         awaited = List.of();
-        return node.archivedBase(replica.name().groupId())
-                .map(this::withRemains)
-                .flatMap(this::mendedBy)
-                .filter(mended -> !isFlawed(mended));
+        return archivedBase().flatMap(this::mendedBy).filter(mended -> !isFlawed(mended));
     }
 
     private boolean isFlawed(Manifest mended) {

@@ -89,7 +89,8 @@ public final class TieringPolicy {
             return Optional.empty();
         }
         long folder = archive.get().folder();
-        long until = tiering.map(this::releasedOffset).orElse(0L);
+        long until = tiering.map(found -> releasedOffset(found, replica.base().manifest()))
+                .orElse(0L);
         Predicate<Pack> moves = pack -> pack.isLocal()
                 ? pack.nextOffset() <= until
                 : pack.location().orElseThrow().folder() != folder;
@@ -139,11 +140,13 @@ public final class TieringPolicy {
 
     /** Like {@link #releasedOffset}, but 0 when a disk is short: the limit of their namespace must then protect it. */
     public long leavingOffset(Tiering tiering) {
-        return archive.isEmpty() || isShortOfRoom() ? 0 : releasedOffset(tiering);
+        return archive.isEmpty() || isShortOfRoom()
+                ? 0
+                : releasedOffset(tiering, replica.base().manifest());
     }
 
-    /** The records before this offset need not stay on the disks. */
-    private long releasedOffset(Tiering tiering) {
+    /** With this base below the log, the records before this offset need not stay on the disks. */
+    public long releasedOffset(Tiering tiering, Manifest base) {
         Retention local = new Retention(Math.max(0, tiering.localMillis()), Math.max(0, tiering.localBytes()));
         List<SegmentInfo> segments = replica.store().segments();
         if (tiering.localMillis() == 0 || tiering.localBytes() == 0 || isShortOfRoom()) {
@@ -153,7 +156,7 @@ public final class TieringPolicy {
         return Math.max(
                 pushedOutOffset.getAsLong(),
                 local.lowWatermark(
-                        Retention.withPacks(replica.base().manifest(), segments, replica.lowWatermark()),
+                        Retention.withPacks(base, segments, replica.lowWatermark()),
                         replica.appliedIndex(),
                         0,
                         replica.context().time().earliestMillis()));

@@ -19,6 +19,8 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.bucket.ArchiveSetup;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.ArchivedCluster;
 import io.quorate.node.virtual.CompactedTopic;
 import io.quorate.node.virtual.VirtualCluster;
@@ -36,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The base has the packs A, B and C, with one batch each. Nodes 1 and 2 lose their manifests. Node 3 is intact, and is down. */
+/** The base has the packs A, B and C, with one batch each. Of three replicas, one is intact and down. All others lose their manifests. */
 @DisplayName("A leader without its manifest, whose archive has lost a pack,")
 class LostManifestAndPackTest {
     private static final String ALL = "ABC";
@@ -45,10 +47,14 @@ class LostManifestAndPackTest {
     /** Packs come back from the bucket a segment's size at a time, and two of them reach it. */
     private static final int PADDING = SEGMENT_BYTES * 2 / 3;
 
+    private static final TopicSettings.Change KEEP_LOCAL =
+            TopicSettings.Change.NONE.with(TopicSetting.LOCAL_RETENTION_MS, 3_600_000L);
+
     private ArchivedCluster archived;
     private VirtualCluster cluster;
     private CompactedTopic topic;
-    private List<Pack> packs;
+    private VirtualNode intact;
+    private final List<Pack> packs = new ArrayList<>();
 
     private void tier(int replicas) {
         archived = ArchivedCluster.stopped(replicas);
@@ -68,7 +74,8 @@ class LostManifestAndPackTest {
             awaitBases(base ->
                     base.floor() == topic.nextOffset() && base.packs().stream().noneMatch(Pack::isLocal));
         }
-        packs = topic.base(topic.leader()).manifest().packs();
+        packs.addAll(topic.base(topic.leader()).manifest().packs());
+        intact = cluster.node(replicas);
         assertEquals(ALL.length(), packs.size());
     }
 
@@ -91,7 +98,7 @@ class LostManifestAndPackTest {
         keepOnly("", "AC");
         assertWaits();
 
-        cluster.node(3).start();
+        intact.start();
 
         awaitBases(base -> true);
         assertEquals(ALL, served());
@@ -139,7 +146,7 @@ class LostManifestAndPackTest {
         keepOnly(onDisks, inBucket);
         assertWaits();
 
-        cluster.node(3).start();
+        intact.start();
 
         awaitBases(base -> true);
         assertEquals(ALL, served());
@@ -159,17 +166,31 @@ class LostManifestAndPackTest {
         assertEquals(left, served());
     }
 
+    @Test
+    @DisplayName(
+            "waits for the silent replica also if the topic is tiered again, and its local retention keeps that pack")
+    void tieredAgain() {
+        fetchBackAllButFirst();
+        alter(KEEP_LOCAL.with(TopicSetting.REMOTE_STORAGE_ENABLE, true));
+        keepOnly("", "ABC");
+        rot("B");
+        assertWaits();
+
+        intact.start();
+
+        awaitBases(base -> true);
+        assertEquals(ALL, served());
+    }
+
     @ParameterizedTest(name = "{0} replicas")
     @ValueSource(ints = {1, 3})
-    @DisplayName("keeps its log until that pack is mended from it:")
+    @DisplayName("keeps the records of that pack if its log has them:")
     void stillInLog(int replicas) {
         tier(replicas);
-        archiveButKeepInLog("DE");
+        alter(KEEP_LOCAL);
+        archive("DE");
         keepOnly("", "ABCDE");
-        // No list shows this damage.
-        archived.bucket.objects.values().stream()
-                .filter(bytes -> has(bytes, "E"))
-                .forEach(bytes -> bytes[bytes.length / 2] ^= 1);
+        rot("E");
 
         awaitBases(base -> true);
         cluster.run(30_000);
@@ -178,9 +199,53 @@ class LostManifestAndPackTest {
     }
 
     @Test
-    @DisplayName("takes the other packs without waiting if no disk can have that pack")
-    void onlyReplica() {
-        tier(1);
+    @DisplayName("keeps the records of its log also if that pack is joined with others below the floor")
+    void joinedAcrossFloor() {
+        tier(3);
+        long floor = topic.nextOffset();
+        cluster.all().forEach(VirtualNode::kill);
+        cluster.all().forEach(node -> node.joins = new ArchiveSetup.Joins(2, 0, PADDING * 7 / 2));
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitLastingLeaders();
+        // Only the leader's floor rises.
+        cluster.network().drop((from, message) -> message instanceof PeerMessage.BasePiece);
+        intact = topic.leader();
+        archive("DE");
+        topic.await("a join across the floor", () -> archivedBase().packs().stream()
+                .anyMatch(pack -> pack.baseOffset() < floor && floor < pack.nextOffset()));
+        cluster.network().drop((from, message) -> intact.id().equals(from) && message instanceof PeerMessage.BasePiece);
+        keepOnly("", "ABCDE");
+        rot("D");
+
+        awaitBases(base -> true);
+        cluster.run(30_000);
+
+        assertEquals("ABCDE", served());
+    }
+
+    @Test
+    @DisplayName("keeps the records of its log also when the loss of another pack is accepted")
+    void stillInLogAfterLoss() {
+        tier(3);
+        alter(KEEP_LOCAL);
+        archive("DE");
+        keepOnly("", "ACDE");
+        rot("E");
+        assertWaits();
+
+        acceptLoss();
+
+        awaitBases(base -> true);
+        cluster.run(30_000);
+        assertEquals("ACDE", served());
+    }
+
+    @ParameterizedTest(name = "{0} replicas, and a local retention of {1} ms")
+    @CsvSource({"3,0", "3,1000", "1,3600000"})
+    @DisplayName("takes the other packs without waiting if no disk has to keep that pack:")
+    void tiered(int replicas, long localMillis) {
+        tier(replicas);
+        alter(TopicSettings.Change.NONE.with(TopicSetting.LOCAL_RETENTION_MS, localMillis));
         keepOnly("", "AC");
 
         awaitBases(base -> true);
@@ -189,18 +254,50 @@ class LostManifestAndPackTest {
     }
 
     @Test
-    @DisplayName("goes on with the next pack after each fault of the bucket")
-    void failingBucket() {
+    @DisplayName("repairs itself while the archive gets new packs all the time")
+    void busyPartition() {
         tier(3);
+        alter(KEEP_LOCAL);
         keepOnly("", ALL);
+        cluster.lastingLeader(TABLE);
 
-        // The bucket never has all packs at once.
-        for (Pack pack : packs) {
-            archived.bucket.failing = key -> isOfPacks(key) && !key.endsWith(objectOf(pack));
-            cluster.run(30_000);
+        for (int batch = 0; batch < 300 && !topic.base(topic.leader()).isWhole(); batch++) {
+            put("D");
+            cluster.run(20);
         }
 
         assertTrue(topic.base(topic.leader()).isWhole());
+    }
+
+    @Test
+    @DisplayName("names a fault of the bucket, and then goes on where it was")
+    void failingBucket() {
+        tier(3);
+        alter(KEEP_LOCAL);
+        keepOnly("", ALL);
+
+        // The bucket never has all packs at once.
+        for (Pack pack : packs.subList(0, 2)) {
+            serveOnly(pack);
+            assertWaits();
+        }
+        String refusal = acceptLoss().toString();
+        serveOnly(packs.get(2));
+
+        assertTrue(refusal.contains("cannot be read") && refusal.contains(objectOf(packs.get(2))), refusal);
+        awaitBases(base -> true);
+    }
+
+    private void serveOnly(Pack pack) {
+        archived.bucket.failing = key -> !key.endsWith(objectOf(pack))
+                && packs.stream().map(this::objectOf).anyMatch(key::endsWith);
+    }
+
+    /** No list of the bucket shows this damage. */
+    private void rot(String letter) {
+        archived.bucket.objects.values().stream()
+                .filter(bytes -> has(bytes, letter))
+                .forEach(bytes -> bytes[new String(bytes, ISO_8859_1).indexOf(valueOf(letter))] ^= 1);
     }
 
     private void fetchBackAllButFirst() {
@@ -210,22 +307,16 @@ class LostManifestAndPackTest {
         awaitBases(base -> base.remoteBytes() == packs.get(0).bytes());
     }
 
-    private void archiveButKeepInLog(String letters) {
-        alter(TopicSettings.Change.NONE.with(TopicSetting.LOCAL_RETENTION_MS, 3_600_000L));
+    private void archive(String letters) {
         for (String letter : letters.split("")) {
             put(letter);
             topic.await("a full pack", () -> archivedBase().floor() == topic.nextOffset());
+            packs.add(archivedBase().packsAfter(topic.nextOffset() - 1).get(0));
         }
-        packs = archivedBase().packs();
-        assertEquals(ALL.length() + letters.length(), packs.size());
     }
 
     private String objectOf(Pack pack) {
         return pack.location().orElseThrow().name(Pack.SUFFIX);
-    }
-
-    private boolean isOfPacks(String key) {
-        return packs.stream().map(this::objectOf).anyMatch(key::endsWith);
     }
 
     private Manifest archivedBase() {
@@ -278,7 +369,9 @@ class LostManifestAndPackTest {
             assertTrue(archived.bucket.objects.values().removeIf(bytes -> has(bytes, letterOf(pack))));
         }
         List<String> lost = allBut(onDisks).stream().map(Pack::name).toList();
-        for (VirtualNode node : cluster.all().stream().limit(2).toList()) {
+        for (VirtualNode node : cluster.all().stream()
+                .filter(node -> node != intact || cluster.all().size() == 1)
+                .toList()) {
             node.disk().list(topic.baseDirectory()).stream()
                     .filter(file -> file.endsWith(Manifest.SUFFIX) || lost.contains(file))
                     .forEach(file -> node.disk().lose(topic.baseDirectory().resolve(file)));
@@ -293,7 +386,7 @@ class LostManifestAndPackTest {
 
     private Result<LostRecords> acceptLoss() {
         List<Result<LostRecords>> answers = new ArrayList<>();
-        topic.leader().api().acceptLoss(TABLE, Set.of(3), answers::add);
+        topic.leader().api().acceptLoss(TABLE, Set.of(intact.id().value()), answers::add);
         topic.await("an answer", () -> !answers.isEmpty());
         return answers.get(0);
     }
