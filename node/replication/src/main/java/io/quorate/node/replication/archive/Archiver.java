@@ -520,8 +520,11 @@ final class Archiver {
         } else {
             source.log()
                     .generations()
-                    .findAllBreaks(found -> found.ifOkOrElse(
-                            breaks -> put(next.withBase(base.withBreaks(breaks))), unreadable -> fail(leader.ended())));
+                    .findAllBreaks(
+                            base.breaks(),
+                            found -> found.ifOkOrElse(
+                                    breaks -> put(next.withBase(base.withBreaks(breaks))),
+                                    unreadable -> fail(leader.ended())));
         }
     }
 

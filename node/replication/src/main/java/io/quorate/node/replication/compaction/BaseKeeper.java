@@ -97,7 +97,7 @@ public final class BaseKeeper {
         this.members = new Members(replica);
         this.gate = new Gate(replica);
         this.loss = new BaseLoss(replica, node, local, members, base -> tiering.map(
-                        found -> tieringPolicy().releasedOffset(found, base))
+                        found -> tieringPolicy().retainedOffset(found, base))
                 .orElse(0L));
     }
 
@@ -145,7 +145,7 @@ public final class BaseKeeper {
 
     /** {@code then} runs when no task changes the base any more. */
     public void stop(Runnable then) {
-        loss.refuseWaiting("the replica has stopped");
+        loss.stop();
         reserveRoom(false);
         local.stop(then);
         endOldWork();

@@ -51,7 +51,7 @@ final class BaseLoss {
     private final Compactor node;
     private final LocalBase local;
     private final Members members;
-    private final ToLongFunction<Manifest> releasedOffset;
+    private final ToLongFunction<Manifest> retainedOffset;
     private final StandInCheck check;
 
     /** It waits until no copy uses the files. */
@@ -77,18 +77,18 @@ final class BaseLoss {
     /** Whether an operator has accepted the loss of the base, at a time when the archive was known to lack a pack. */
     private boolean isFlawAccepted;
 
-    /** @param releasedOffset tells which records of a base the local retention lets go; 0 unless the topic is tiered */
+    /** @param retainedOffset tells from where on the local retention keeps the records of a base; 0 unless the topic is tiered */
     BaseLoss(
             Replica replica,
             Compactor node,
             LocalBase local,
             Members members,
-            ToLongFunction<Manifest> releasedOffset) {
+            ToLongFunction<Manifest> retainedOffset) {
         this.replica = replica;
         this.node = node;
         this.local = local;
         this.members = members;
-        this.releasedOffset = releasedOffset;
+        this.retainedOffset = retainedOffset;
         this.check = new StandInCheck(replica);
     }
 
@@ -119,7 +119,12 @@ final class BaseLoss {
                 .orElse(List.of());
     }
 
-    void refuseWaiting(String why) {
+    void stop() {
+        refuseWaiting("the replica has stopped");
+        check.reset();
+    }
+
+    private void refuseWaiting(String why) {
         Request request = waiting;
         waiting = null;
         if (request != null) {
@@ -229,21 +234,21 @@ final class BaseLoss {
     private List<Pack> standIns(Manifest mended) {
         Manifest own = replica.base().manifest();
         Set<Pack> held = new LinkedHashSet<>(own.packs());
-        long released = members.others().isEmpty() ? Long.MAX_VALUE : releasedOffset.applyAsLong(mended);
+        long retained = members.others().isEmpty() ? Long.MAX_VALUE : retainedOffset.applyAsLong(mended);
         return mended.packsAfter(replica.lowWatermark()).stream()
                 .filter(pack -> !pack.isLocal()
                         && !held.contains(pack)
-                        && (!replica.base().isLost() || mayRemain(pack, released)))
+                        && (!replica.base().isLost() || mayRemain(pack, retained)))
                 .toList();
     }
 
     /**
      * Whether a disk may still have these records of a lost base. A joined pack can reach into the log.
      *
-     * @param released the other members need not keep the records before this offset
+     * @param retained the other members need not keep the records before this offset
      */
-    private boolean mayRemain(Pack pack, long released) {
-        boolean isKept = pack.nextOffset() > Math.min(released, replica.base().floor());
+    private boolean mayRemain(Pack pack, long retained) {
+        boolean isKept = pack.nextOffset() > Math.min(retained, replica.base().floor());
         return remains.filter(left -> isFlawAccepted ? left.copyOf(pack).isPresent() : isKept || left.overlaps(pack))
                 .isPresent();
     }
@@ -256,8 +261,10 @@ final class BaseLoss {
     private Manifest withoutLog(Manifest archived) {
         TermStarts terms = replica.core().terms();
         for (Pack pack : archived.packsAfter(replica.keepFromOffset())) {
-            long before = pack.location().orElseThrow().firstIndex() - 1;
-            if (pack.baseOffset() >= replica.base().floor() && before > 0 && terms.knows(before)) {
+            long firstIndex = pack.location().orElseThrow().firstIndex();
+            // The pack may begin with entries that have no records, and that are trimmed.
+            long before = Math.max(firstIndex - 1, terms.before().index());
+            if (pack.baseOffset() >= replica.base().floor() && firstIndex > 0 && terms.knows(before)) {
                 return archived.withPacks(
                                 archived.packs().subList(0, archived.packs().indexOf(pack)), pack.baseOffset())
                         .withFloorEntry(new EntryId(terms.termAt(before), before));

@@ -131,15 +131,21 @@ public final class GenerationLookup {
      * breaks that were trimmed, and the generation before it is 0.
      */
     public void findAllBreaks(Consumer<Result<List<Break>>> answer) {
+        findAllBreaks(List.of(), answer);
+    }
+
+    /** @param archived the breaks that the archive's base knows. They count only while the replica's own base is lost */
+    public void findAllBreaks(List<Break> archived, Consumer<Result<List<Break>>> answer) {
         TermStarts terms = replica.core().terms();
         long applied = replica.appliedIndex();
         long trimmed = lastTrimmedIndex();
         // By the index after each break: its generation.
         Map<Long, Long> starts = new TreeMap<>();
         long trimmedTerm = terms.termAt(trimmed);
-        List<Break> inBase = packedBreaks().stream()
-                .filter(each -> each.place().generation() <= trimmedTerm)
-                .toList();
+        List<Break> inBase = (replica.base().isLost() ? archived : packedBreaks())
+                .stream()
+                        .filter(each -> each.place().generation() <= trimmedTerm)
+                        .toList();
         long lastPacked =
                 inBase.isEmpty() ? 0 : inBase.get(inBase.size() - 1).place().generation();
         if (Breaks.lieBetween(lastPacked, trimmedTerm)) {

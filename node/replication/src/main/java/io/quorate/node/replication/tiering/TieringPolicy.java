@@ -89,8 +89,7 @@ public final class TieringPolicy {
             return Optional.empty();
         }
         long folder = archive.get().folder();
-        long until = tiering.map(found -> releasedOffset(found, replica.base().manifest()))
-                .orElse(0L);
+        long until = tiering.map(this::releasedOffset).orElse(0L);
         Predicate<Pack> moves = pack -> pack.isLocal()
                 ? pack.nextOffset() <= until
                 : pack.location().orElseThrow().folder() != folder;
@@ -140,26 +139,39 @@ public final class TieringPolicy {
 
     /** Like {@link #releasedOffset}, but 0 when a disk is short: the limit of their namespace must then protect it. */
     public long leavingOffset(Tiering tiering) {
-        return archive.isEmpty() || isShortOfRoom()
-                ? 0
-                : releasedOffset(tiering, replica.base().manifest());
+        return archive.isEmpty() || isShortOfRoom() ? 0 : releasedOffset(tiering);
     }
 
-    /** With this base below the log, the records before this offset need not stay on the disks. */
-    public long releasedOffset(Tiering tiering, Manifest base) {
-        Retention local = new Retention(Math.max(0, tiering.localMillis()), Math.max(0, tiering.localBytes()));
-        List<SegmentInfo> segments = replica.store().segments();
-        if (tiering.localMillis() == 0 || tiering.localBytes() == 0 || isShortOfRoom()) {
-            return Math.max(
-                    replica.base().floor(), segments.get(segments.size() - 1).baseOffset());
+    /** The records before this offset need not stay on the disks. */
+    private long releasedOffset(Tiering tiering) {
+        return isShortOfRoom() || keepsNothing(tiering)
+                ? sealedOffset()
+                : Math.max(
+                        pushedOutOffset.getAsLong(),
+                        retainedOffset(tiering, replica.base().manifest()));
+    }
+
+    /** With this base below the log, the local retention keeps the records from this offset on, if the disks have room. */
+    public long retainedOffset(Tiering tiering, Manifest base) {
+        if (keepsNothing(tiering)) {
+            return sealedOffset();
         }
-        return Math.max(
-                pushedOutOffset.getAsLong(),
-                local.lowWatermark(
-                        Retention.withPacks(base, segments, replica.lowWatermark()),
+        return new Retention(Math.max(0, tiering.localMillis()), Math.max(0, tiering.localBytes()))
+                .lowWatermark(
+                        Retention.withPacks(base, replica.store().segments(), replica.lowWatermark()),
                         replica.appliedIndex(),
                         0,
-                        replica.context().time().earliestMillis()));
+                        replica.context().time().earliestMillis());
+    }
+
+    private static boolean keepsNothing(Tiering tiering) {
+        return tiering.localMillis() == 0 || tiering.localBytes() == 0;
+    }
+
+    private long sealedOffset() {
+        List<SegmentInfo> segments = replica.store().segments();
+        return Math.max(
+                replica.base().floor(), segments.get(segments.size() - 1).baseOffset());
     }
 
     /** A verbatim pack holds up sweeps and look-ups until its records are old. So it is taken only if the lost base reached as far. */

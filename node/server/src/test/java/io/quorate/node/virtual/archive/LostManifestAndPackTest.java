@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.LogStoreConfig;
+import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.ReadConsistency;
@@ -168,12 +169,14 @@ class LostManifestAndPackTest {
 
     @Test
     @DisplayName(
-            "waits for the silent replica also if the topic is tiered again, and its local retention keeps that pack")
+            "waits for the silent replica also if the topic is tiered again, and its local retention keeps that pack, though room is short")
     void tieredAgain() {
         fetchBackAllButFirst();
         alter(KEEP_LOCAL.with(TopicSetting.REMOTE_STORAGE_ENABLE, true));
         keepOnly("", "ABC");
         rot("B");
+        assertWaits();
+        topic.leader().disk().leaveFree(VirtualCluster.DISK.lowFreeBytes() / 2);
         assertWaits();
 
         intact.start();
@@ -286,6 +289,33 @@ class LostManifestAndPackTest {
 
         assertTrue(refusal.contains("cannot be read") && refusal.contains(objectOf(packs.get(2))), refusal);
         awaitBases(base -> true);
+    }
+
+    @Test
+    @DisplayName("still knows where the history has changed")
+    void breaks() {
+        tier(3);
+        List<SimulatedDisk> backup =
+                cluster.all().stream().map(VirtualNode::snapshot).toList();
+        cluster.all().forEach(VirtualNode::kill);
+        for (VirtualNode node : cluster.all()) {
+            node.restore(backup.get(node.id().value() - 1));
+            node.adopt();
+        }
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitLastingLeaders();
+        long changedAt = topic.nextOffset();
+        put("D");
+        awaitBases(base -> base.floor() == topic.nextOffset());
+        keepOnly("", ALL);
+
+        awaitBases(base -> true);
+
+        assertEquals(
+                List.of(changedAt),
+                topic.base(topic.leader()).manifest().breaks().stream()
+                        .map(each -> each.place().offset())
+                        .toList());
     }
 
     private void serveOnly(Pack pack) {
