@@ -62,8 +62,8 @@
     <!-- Most tests end before the optimising compiler pays off, and it takes a processor from them. Without the second
          option, the code cache would shrink. -->
     <quorate.test-compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</quorate.test-compiler>
-    <!-- Tests that compute for a minute gain from it, if it inlines little. So does .ci/lint. Other runs of Maven
-         lack it, because .mvn/jvm.config says that the machine is no server. -->
+    <!-- Tests that compute for a minute gain from it, if it inlines little. So does javac, for which
+         .mvn/jvm.config has the same options. -->
     <quorate.optimising-compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=6 -XX:SweeperThreshold=10</quorate.optimising-compiler>
 
     <!-- Replaced by -Dquick. -->

@@ -12,11 +12,13 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Cuts the power in every disk operation of a story, and again during the recovery. */
+@Tag("tables")
 @DisplayName("After a crash at any moment, logs with a journal have all forced votes and entries, and no cut ones:")
 class JournalCrashTest {
     private static final List<CrashPolicy> POLICIES =

@@ -7,6 +7,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -32,9 +33,21 @@ class RandomClusterTest {
     @ValueSource(ints = {1, 3, 5})
     @DisplayName("figure 3 holds at every step of a random schedule, and a healed group makes progress")
     void safetyThenLiveness(int members) {
+        run(members, Integer.getInteger("raft.seeds", 50));
+    }
+
+    @ParameterizedTest(name = "{0} members")
+    @ValueSource(ints = {3, 5})
+    @Tag("simulation")
+    @DisplayName("both hold with enough schedules to meet all that is rare")
+    void rareMoments(int members) {
+        run(members, ENOUGH / 2);
+    }
+
+    private static void run(int members, int count) {
         Long only = Long.getLong("raft.seed");
         long quiescentTicks = 0;
-        int seeds = only != null ? 1 : Integer.getInteger("raft.seeds", members == 1 ? 50 : 250);
+        int seeds = only != null ? 1 : count;
         long first = Long.getLong("raft.first", 1000L * members);
         for (int i = 0; i < seeds; i++) {
             long seed = only != null ? only : first + i;
