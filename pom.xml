@@ -853,6 +853,7 @@
         <!-- An option that javac ignores takes the place of the plugin. -->
         <quorate.checks>-XDunchecked</quorate.checks>
         <spotless.check.skip>true</spotless.check.skip>
+        <forbiddenapis.skip>true</forbiddenapis.skip>
       </properties>
     </profile>
     <profile>
