@@ -149,7 +149,7 @@
 
     <!-- A test with a tag needs sockets, another program or much time, and runs in the suite of that name (.ci/suite). The tests
          of file systems run here too, but mount none. -->
-    <excludedGroups>any() &amp; !filesystems</excludedGroups>
+    <excludedGroups>(any() &amp; !filesystems) | tables</excludedGroups>
   </properties>
 
   <dependencyManagement>

@@ -83,6 +83,7 @@ class DamageTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("logs")
+    @Tag("tables")
     @DisplayName("with a flipped bit in any byte of any file loses nothing silently, returns no wrong data, and can "
             + "be repaired")
     void survivesAnyFlippedBit(String what, boolean closed) {

@@ -2,6 +2,7 @@
 package io.quorate.logstore;
 
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A failure names its seed; {@code -Dstore.seed=N} runs that one alone. */
@@ -10,6 +11,7 @@ class StoreLifeTest {
     private static final int SEEDS = 300;
 
     @Test
+    @Tag("tables")
     @DisplayName("RF-38 survives power failures in any operation, and detects rot and misdirected writes")
     void survives() {
         Long only = Long.getLong("store.seed");

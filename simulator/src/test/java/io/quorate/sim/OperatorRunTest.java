@@ -16,16 +16,18 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** {@code -Doperator.seeds=1000} runs more seeds, from {@code -Doperator.first} on. A single seed prints its timeline. {@code -Doperator.transactions=true} gives all seeds transactions. */
+/** {@code -Doperator.seeds=1000} runs this many seeds, from {@code -Doperator.first} on. A single seed prints its timeline. {@code -Doperator.transactions=true} gives all seeds transactions. */
 @DisplayName("A simulated cluster whose operator runs any command at any time")
 class OperatorRunTest {
     private static final long FIRST = Long.getLong("operator.first", 1);
-    private static final int SEEDS = Integer.getInteger("operator.seeds", 2);
+    private static final int SEEDS = Integer.getInteger("operator.seeds", 1);
     private static final boolean TRANSACTS = Boolean.getBoolean("operator.transactions");
     private static final int SEEDS_OF_SUITE = 60;
 
     @Test
+    @EnabledIfSystemProperty(named = "operator.seeds", matches = ".+")
     @DisplayName("keeps one history, tells its readers of each break, states its health truly, and serves again")
     void keepsEveryPromise() {
         if (SEEDS == 1) {

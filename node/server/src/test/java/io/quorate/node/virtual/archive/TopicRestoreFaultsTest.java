@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -349,6 +350,7 @@ class TopicRestoreFaultsTest {
     /** Tries every 31st object; {@code -Dobjects.step=1} tries all. Each gets a new cluster, because requests take time. */
     @ParameterizedTest
     @EnumSource
+    @Tag("tables")
     @DisplayName("is exact or refused if any one receipt or object of the metadata in an aged archive is")
     void eachObject(Fault fault) {
         int place = 0;
