@@ -26,7 +26,7 @@ record Place(Optional<Volume> volume, boolean directIo) {
         return Stream.concat(simulated(SIMULATED), on(Volume.EXT4, Volume.XFS, Volume.TMPFS));
     }
 
-    /** Every build tries these, so the suite {@code filesystems} does not repeat them. */
+    /** Tier 1 or the suite {@code tables} tries these, so the suite {@code filesystems} does not repeat them. */
     private static Stream<Place> simulated(Place... places) {
         return Volumes.areMounted() ? Stream.empty() : Stream.of(places);
     }
