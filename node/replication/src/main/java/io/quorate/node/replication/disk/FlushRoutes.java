@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
  * operations of the disk, but its bytes are written twice. So a node uses it while its rounds are small, and bypasses
  * it when they are large. A disk with {@link Headroom} takes the second write for free, so only large writes bypass it there.
  *
+ * <p>A busy disk without headroom is short of operations too. So a log with a small batch may let the other logs go first,
+ * and then writes several batches at once.
+ *
  * <p>The rules count bytes, and not time: a disk that is short of bytes is slow too, and the journal would make it
  * slower. Flush thread only.
  */
@@ -18,7 +21,9 @@ final class FlushRoutes {
         /** To the segment of a log that has the disk to itself, and so has no force to share. */
         ALONE,
         /** To the segment, while other logs write too. */
-        AMONG_OTHERS
+        AMONG_OTHERS,
+        /** Nowhere in this round. The next one decides again, with the entries that have arrived until then. */
+        DEFERRED
     }
 
     /** A cloud's volume writes about this much in the time that a file system needs to make new file sizes durable. */
@@ -35,6 +40,12 @@ final class FlushRoutes {
 
     /** So few new bytes save little by their route. Their log waits for a write of twice the size. */
     private static final long FEW_BYTES = 8 << 10;
+
+    /** XFS takes two operations for each append, so a smaller one cannot fill a volume's bytes. */
+    private static final long FULL_WRITE_BYTES = 64 << 10;
+
+    /** Bounds the wait of a log that gets no further entries. */
+    private static final int MAX_DEFERRALS = 2;
 
     /** A smaller write with its force takes more processor time than the way through the journal. */
     private static final long LARGE_BYTES = 128 << 10;
@@ -54,8 +65,8 @@ final class FlushRoutes {
         this.scale = Math.max(1, 4 * BUSY_BYTES / segmentBytes);
     }
 
-    /** Sets the route of each log that bypasses the journal. */
-    void choose(Collection<LogShare> round, boolean hasHeadroom) {
+    /** Sets the route of each log. At least one of them is not deferred. */
+    void choose(Collection<LogShare> round, boolean hasHeadroom, boolean mayDefer) {
         long roundBytes = 0;
         for (LogShare share : round) {
             roundBytes += share.payloadBytes();
@@ -68,12 +79,26 @@ final class FlushRoutes {
         GroupCommit.Target alone = round.size() == 1 ? round.iterator().next().target() : null;
         boolean staysAlone = alone != null && alone == lastAlone;
         lastAlone = alone;
+        boolean defers = mayDefer && isBusy && !hasHeadroom && !round.stream().allMatch(this::isWorthAWait);
         for (LogShare share : round) {
-            if ((staysAlone || (isBusy && isWorthAWrite(share, hasHeadroom)))
+            if (defers && isWorthAWait(share)) {
+                share.routeTo(Route.DEFERRED);
+            } else if ((staysAlone || (isBusy && isWorthAWrite(share, hasHeadroom)))
                     && !share.store().isSettling()) {
                 share.routeTo(staysAlone ? Route.ALONE : Route.AMONG_OTHERS);
+            } else {
+                share.routeTo(Route.JOURNAL);
             }
         }
+    }
+
+    /** Votes and the few bytes of a light client never wait. */
+    private boolean isWorthAWait(LogShare share) {
+        long newBytes = share.payloadBytes() * scale;
+        return newBytes >= FEW_BYTES
+                && newBytes < FULL_WRITE_BYTES
+                && share.deferrals() < MAX_DEFERRALS
+                && share.hasOnlyEntries();
     }
 
     private boolean isWorthAWrite(LogShare share, boolean hasHeadroom) {

@@ -82,8 +82,8 @@ public final class GroupCommit {
 
     private record Seal(Target target) implements Job {}
 
-    /** Asks for another round, because seals are left. */
-    private record MoreSeals() implements Job {}
+    /** Asks for another round, because seals or deferred persists are left. */
+    private record NextRound() implements Job {}
 
     private record Close(Target target, Runnable onClosed) implements Job {}
 
@@ -126,6 +126,9 @@ public final class GroupCommit {
 
     /** The persists that have found no room yet, in order. Flush thread only. */
     private final Map<Target, List<Persist>> backlog = new LinkedHashMap<>();
+
+    /** The persists that the last round has left to the next one. Flush thread only. */
+    private final List<LogShare> deferred = new ArrayList<>();
 
     /** The targets whose store has failed. Flush thread only. */
     private final Set<Target> failed = new LinkedHashSet<>();
@@ -250,6 +253,8 @@ public final class GroupCommit {
     private void flush(List<Job> round) {
         // In order of first appearance: deterministic, and the order in which replicas were drained.
         Map<Target, LogShare> shares = new LinkedHashMap<>(2 * round.size());
+        deferred.forEach(share -> shares.put(share.target(), share));
+        deferred.clear();
         List<Runnable> completions = new ArrayList<>(round.size());
         for (Job job : round) {
             if (job instanceof Write write && !failed.contains(write.target())) {
@@ -260,12 +265,20 @@ public final class GroupCommit {
                 toSeal.add(seal.target());
             }
         }
-        routes.choose(shares.values(), hasHeadroom);
+        // A seal, a close and a release must follow the writes that were queued before them.
+        boolean endsLogs = round.stream().anyMatch(job -> job instanceof Close || job instanceof Release);
+        routes.choose(shares.values(), hasHeadroom, !endsLogs && toSeal.isEmpty());
         List<LogShare> journaled = new ArrayList<>(shares.size());
         List<LogShare> direct = new ArrayList<>();
-        shares.values().forEach(share -> (share.isJournaled() ? journaled : direct).add(share));
+        for (LogShare share : shares.values()) {
+            switch (share.route()) {
+                case JOURNAL -> journaled.add(share);
+                case ALONE, AMONG_OTHERS -> direct.add(share);
+                case DEFERRED -> deferred.add(share);
+            }
+        }
         long begunNanos = loop.clock().nanoTime();
-        List<Step> writes = start(direct, LogShare::write, shares.size() > 1);
+        List<Step> writes = start(direct, LogShare::write, journaled.size() + direct.size() > 1);
         persist(start(journaled, LogShare::write, false), false, begunNanos, completions);
         if (!direct.isEmpty() && !completions.isEmpty()) {
             report(List.copyOf(completions));
@@ -283,6 +296,9 @@ public final class GroupCommit {
                 completions.add(release.onReleased());
             }
         }
+        if (!toSeal.isEmpty() || !deferred.isEmpty()) {
+            enqueue(new NextRound());
+        }
         hasBacklog = !backlog.isEmpty();
         report(completions);
     }
@@ -296,9 +312,6 @@ public final class GroupCommit {
         toSeal.remove(target);
         if (!failed.contains(target) && !backlog.containsKey(target)) {
             attempt(target, completions, () -> seal(target, completions));
-        }
-        if (!toSeal.isEmpty()) {
-            enqueue(new MoreSeals());
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** The persists of one log in one round of the {@link GroupCommit}, and how many of them are written. One thread at a time. */
+/** The persists of one log for one round of the {@link GroupCommit}, and how many of them are written. One thread at a time. */
 final class LogShare {
     private final GroupCommit.Target target;
     private final LogStore store;
@@ -20,6 +20,7 @@ final class LogShare {
     private long sizeBytes;
     private int entryCount;
     private int written;
+    private int deferrals;
     private Route route = Route.JOURNAL;
 
     /** The last persist with a term and vote among those that found no room, once the store has taken these two. */
@@ -50,10 +51,25 @@ final class LogShare {
 
     void routeTo(Route chosen) {
         route = chosen;
+        deferrals += chosen == Route.DEFERRED ? 1 : 0;
     }
 
-    boolean isJournaled() {
-        return route == Route.JOURNAL;
+    Route route() {
+        return route;
+    }
+
+    int deferrals() {
+        return deferrals;
+    }
+
+    boolean hasOnlyEntries() {
+        return persists.stream().allMatch(LogShare::hasOnlyEntries);
+    }
+
+    private static boolean hasOnlyEntries(Persist persist) {
+        return persist.hardState().isEmpty()
+                && persist.replacement().isEmpty()
+                && persist.truncateFrom().isEmpty();
     }
 
     /**
@@ -67,9 +83,7 @@ final class LogShare {
         try {
             for (int next = 0; next < persists.size(); next++) {
                 Persist persist = persists.get(next);
-                if (persist.hardState().isPresent()
-                        || persist.replacement().isPresent()
-                        || persist.truncateFrom().isPresent()) {
+                if (!hasOnlyEntries(persist)) {
                     append(entries);
                     written = next;
                     persist.hardState().ifPresent(store::putHardState);

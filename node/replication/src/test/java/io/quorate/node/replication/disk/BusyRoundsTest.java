@@ -192,6 +192,26 @@ class BusyRoundsTest {
             flush();
         }
 
+        /** Flushes so many rounds without a pause. While each is forced, the arrivals for the next one are queued. */
+        void busyRounds(int count, Runnable arrivals) {
+            Log light = logs.get(logs.size() - 1);
+            int last = light.entries.size() + count;
+            Runnable next = () -> {
+                light.append(100);
+                arrivals.run();
+            };
+            disk.inject(Operation.FORCE, path -> {
+                int sent = light.entries.size();
+                if (sent < last && !light.store.read(sent, sent, KIB).isEmpty()) {
+                    loop.runAll();
+                    next.run();
+                }
+                return false;
+            });
+            next.run();
+            flush();
+        }
+
         /** Cuts the power, and checks that each log still has what was reported as durable, and nothing but its own entries. */
         void assertReportedSurvives(String what) {
             if (!disk.isDown()) {
@@ -345,6 +365,82 @@ class BusyRoundsTest {
     }
 
     @Test
+    @DisplayName("writes batches of 16 KiB once and several at a time, if they keep arriving")
+    void joinsBatches() {
+        Node node = new Node(1, LARGE, 25, flush(true));
+        Runnable batches = () -> node.logs.subList(0, 24).forEach(log -> log.append(16 * KIB));
+        // The logs get their files, and the journal its size.
+        for (int round = 0; round < 16; round++) {
+            node.round(24, 16 * KIB);
+        }
+        long written = node.disk.writtenBytes();
+        long stored = node.storedBytes;
+
+        node.busyRounds(24, batches);
+
+        double ratio = (double) (node.disk.writtenBytes() - written) / (node.storedBytes - stored);
+        assertTrue(ratio <= 1.15, ratio + " bytes per byte");
+        node.logs.forEach(log -> assertEquals(log.entries, log.reported()));
+    }
+
+    @ParameterizedTest(name = "{0} KiB, with a vote: {1}, with headroom: {2}: {3} rounds")
+    @CsvSource({
+        "4, false, false, 0",
+        "16, false, false, 2",
+        "64, false, false, 0",
+        "16, true, false, 0",
+        "16, false, true, 0"
+    })
+    @DisplayName("defers a small batch for two rounds at most, and no vote, tiny batch or large one")
+    void deferral(int kibibytes, boolean votes, boolean hasHeadroom, int rounds) {
+        Node node = new Node(1, LARGE, 3, flush(true));
+        node.commit.setHeadroom(hasHeadroom);
+        Log log = node.logs.get(0);
+        Log heavy = node.logs.get(1);
+        if (votes) {
+            log.vote();
+        }
+        log.append(kibibytes * KIB);
+        List<Integer> passed = new ArrayList<>();
+
+        node.busyRounds(8, () -> {
+            heavy.append(300 * KIB);
+            if (log.reported().isEmpty()) {
+                passed.add(heavy.reported().size());
+            }
+        });
+
+        assertEquals(rounds, Collections.max(passed), "batches of the heavy log that were reported earlier");
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @ValueSource(strings = {"nothing", "seal", "close", "release"})
+    @DisplayName("writes a small batch without a further kick, and before what follows it")
+    void afterSmallBatch(String job) {
+        Node node = new Node(1, LARGE, 2, flush(true));
+        Log log = node.logs.get(0);
+        node.logs.get(1).append(300 * KIB);
+        log.append(16 * KIB);
+        List<List<LogEntry>> reportedAtEnd = new ArrayList<>();
+        Runnable onEnd = () -> reportedAtEnd.add(log.reported());
+
+        switch (job) {
+            case "seal" -> node.commit.seal(log);
+            case "close" -> node.commit.close(log, onEnd);
+            case "release" -> node.commit.release(log, onEnd);
+            default -> {}
+        }
+        node.flush();
+
+        if (reportedAtEnd.isEmpty()) {
+            onEnd.run();
+            assertEquals(job.equals("seal") ? 2 : 1, log.store.segments().size());
+        }
+        assertEquals(List.of(log.entries), reportedAtEnd);
+        node.assertReportedSurvives(job);
+    }
+
+    @Test
     @DisplayName("does not take its disk for stalled while the journal grows piece by piece")
     void growthIsProgress() {
         Node node = new Node(1, LONG_LAPS, 40, flush(true));
@@ -457,7 +553,7 @@ class BusyRoundsTest {
         assertEquals(List.of(2L, 2L), termsAtForces);
     }
 
-    /** The logs have young entries or none, files or none, and one has a new term. The last round starts new segments. */
+    /** The logs have young entries or none, files or none; one has a new term, and one is deferred. The last round starts new segments. */
     private static void story(Node node) {
         node.round(3, 200);
         node.logs.get(1).vote();
@@ -466,6 +562,8 @@ class BusyRoundsTest {
         node.logs.get(0).append(100);
         node.logs.get(3).vote();
         node.flush();
+        node.logs.get(3).append(KIB);
+        node.round(3, 6 * KIB);
         node.round(4, 20 * KIB);
         node.round(2, 40 * KIB);
     }
