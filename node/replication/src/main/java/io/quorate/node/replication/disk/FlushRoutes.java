@@ -53,7 +53,7 @@ final class FlushRoutes {
     /** All sizes shrink by this factor with segments below 1 MiB, whose journal would not hold a busy round. */
     private final long scale;
 
-    /** The moving average of the rounds that had entries. */
+    /** The moving average of the rounds for which entries have arrived. */
     private long averageBytes;
 
     private boolean isBusy;
@@ -69,16 +69,17 @@ final class FlushRoutes {
     void choose(Collection<LogShare> round, boolean hasHeadroom, boolean mayDefer) {
         long roundBytes = 0;
         for (LogShare share : round) {
-            roundBytes += share.payloadBytes();
+            roundBytes += share.arrivedBytes();
         }
-        if (roundBytes == 0) {
-            return;
+        boolean staysAlone = false;
+        if (roundBytes > 0) {
+            averageBytes += (roundBytes - averageBytes) / 4;
+            isBusy = Math.max(roundBytes, averageBytes) * scale >= (isBusy ? STILL_BUSY_BYTES : BUSY_BYTES);
+            GroupCommit.Target alone =
+                    round.size() == 1 ? round.iterator().next().target() : null;
+            staysAlone = alone != null && alone == lastAlone;
+            lastAlone = alone;
         }
-        averageBytes += (roundBytes - averageBytes) / 4;
-        isBusy = Math.max(roundBytes, averageBytes) * scale >= (isBusy ? STILL_BUSY_BYTES : BUSY_BYTES);
-        GroupCommit.Target alone = round.size() == 1 ? round.iterator().next().target() : null;
-        boolean staysAlone = alone != null && alone == lastAlone;
-        lastAlone = alone;
         boolean defers = mayDefer && isBusy && !hasHeadroom && !round.stream().allMatch(this::isWorthAWait);
         for (LogShare share : round) {
             if (defers && isWorthAWait(share)) {
@@ -92,7 +93,7 @@ final class FlushRoutes {
         }
     }
 
-    /** Votes and the few bytes of a light client never wait. */
+    /** A log with a vote or with few bytes never waits. */
     private boolean isWorthAWait(LogShare share) {
         long newBytes = share.payloadBytes() * scale;
         return newBytes >= FEW_BYTES

@@ -21,6 +21,7 @@ final class LogShare {
     private int entryCount;
     private int written;
     private int deferrals;
+    private long deferredBytes;
     private Route route = Route.JOURNAL;
 
     /** The last persist with a term and vote among those that found no room, once the store has taken these two. */
@@ -49,9 +50,17 @@ final class LogShare {
         return sizeBytes - (long) entryCount * LogEntry.OVERHEAD_BYTES;
     }
 
+    /** The bytes of payload that no earlier round has seen. */
+    long arrivedBytes() {
+        return payloadBytes() - deferredBytes;
+    }
+
     void routeTo(Route chosen) {
         route = chosen;
-        deferrals += chosen == Route.DEFERRED ? 1 : 0;
+        if (chosen == Route.DEFERRED) {
+            deferrals++;
+            deferredBytes = payloadBytes();
+        }
     }
 
     Route route() {

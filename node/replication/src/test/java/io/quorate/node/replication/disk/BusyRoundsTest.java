@@ -413,6 +413,27 @@ class BusyRoundsTest {
         assertEquals(rounds, Collections.max(passed), "batches of the heavy log that were reported earlier");
     }
 
+    @Test
+    @DisplayName("stops deferring when few bytes arrive, however many were deferred")
+    void calmAfterBurst() {
+        Node node = new Node(1, LARGE, 10, flush(true));
+        for (int round = 0; round < 8; round++) {
+            node.round(3, 100 * KIB);
+        }
+        List<Long> unreported = new ArrayList<>();
+
+        node.busyRounds(12, () -> {
+            unreported.add(node.logs.stream()
+                    .filter(log -> log.reported().size() < log.entries.size())
+                    .count());
+            int first = unreported.size() % 3 * 3;
+            node.logs.subList(first, first + 3).forEach(log -> log.append(16 * KIB));
+        });
+
+        // The three batches that are being forced, and the light log.
+        assertEquals(4, unreported.get(unreported.size() - 1));
+    }
+
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"nothing", "seal", "close", "release"})
     @DisplayName("writes a small batch without a further kick, and before what follows it")
