@@ -54,6 +54,7 @@ final class Pressure {
     private Contender.@Nullable Client neighbour;
 
     private int restarts;
+    private int newTopics;
     private double calmP99;
 
     Pressure(Contender contender, Trial cluster, String topic, Contender.Client client, Load load) {
@@ -98,6 +99,10 @@ final class Pressure {
             figures.putAll(pauses.get());
             return figures;
         }
+    }
+
+    Contender.Client connectToNewTopic(int partitions) throws InterruptedException, ExecutionException {
+        return contender.connect(topic + "-" + ++newTopics, partitions);
     }
 
     /** A heavy writer keeps its window full, and its waits count from each send. A light one writes at a fixed rate. */

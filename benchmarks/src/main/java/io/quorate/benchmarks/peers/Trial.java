@@ -52,6 +52,12 @@ public final class Trial implements AutoCloseable {
     /** Has a directory for each node, named 1, 2 and 3. Without it, the nodes share one disk. */
     private static final String VOLUMES = System.getProperty("volumes", "");
 
+    /** The words of a command that runs the command of each node, and keeps its process id. */
+    private static final List<String> WRAPPER = Stream.of(
+                    System.getProperty("wrapper", "").split(" "))
+            .filter(word -> !word.isEmpty())
+            .toList();
+
     private final Path directory;
     private final List<ProcessBuilder> commands = new ArrayList<>();
     private final List<Process> nodes = new ArrayList<>();
@@ -64,7 +70,9 @@ public final class Trial implements AutoCloseable {
     public long start(Nodes contender) throws IOException, InterruptedException {
         for (int node = 1; node <= Contender.NODES; node++) {
             Path home = Files.createDirectory(homeOf(node));
-            commands.add(new ProcessBuilder(contender.prepare(node, home))
+            List<String> command = new ArrayList<>(WRAPPER);
+            command.addAll(contender.prepare(node, home));
+            commands.add(new ProcessBuilder(command)
                     .directory(home.toFile())
                     .redirectErrorStream(true)
                     .redirectOutput(directory

@@ -71,7 +71,8 @@ record Workload(Pace pace, int partitions, int readers, int producers, int busy,
         COLD("3,000 per second, new cluster"),
         RESTART("3,000 per second, rolling restart"),
         GROUP("to a consumer in a group"),
-        BACKLOG("to a consumer in a group, beside a backlog");
+        BACKLOG("to a consumer in a group, beside a backlog"),
+        LASTING("4 GiB in batches of 256 KiB");
 
         private final String words;
 
@@ -100,7 +101,7 @@ record Workload(Pace pace, int partitions, int readers, int producers, int busy,
         return switch (pace) {
             case COMMIT -> kafkas(client).startCommitters(producers);
             case DEFAULTS, LAGGING -> kafkas(client).startWithoutKeys(Map.of());
-            case LARGE -> kafkas(client).startWithoutKeys(Map.of("batch.size", 256 << 10, "linger.ms", 10));
+            case LARGE, LASTING -> kafkas(client).startWithoutKeys(Map.of("batch.size", 256 << 10, "linger.ms", 10));
             default -> client;
         };
     }
@@ -219,6 +220,11 @@ record Workload(Pace pace, int partitions, int readers, int producers, int busy,
             case BUSY -> pressure.busy(busy, length);
             case RESTART -> pressure.restart(length);
             case GROUP, BACKLOG -> pressure.group(pace == Pace.BACKLOG, length);
+            case LASTING -> {
+                try (Contender.Client fresh = pressure.connectToNewTopic(partitions)) {
+                    yield BeyondMemory.measure(fresh, startWriter(fresh));
+                }
+            }
             case COLD -> throw new IllegalArgumentException("a running cluster is not cold");
         };
     }
