@@ -126,8 +126,10 @@ final class Procedures {
     private void install() throws Exception {
         release.kubectl("create --validate=false -f cluster-tests/programs/kubernetes/shop.yaml")
                 .succeeded();
-        release.kubectl("wait --for=create configmap/kube-root-ca.crt serviceaccount/default --timeout 3m")
-                .succeeded();
+        // kubectl fails at once if several of the awaited objects are missing.
+        for (String object : List.of("configmap/kube-root-ca.crt", "serviceaccount/default")) {
+            release.kubectl("wait --for=create " + object + " --timeout 3m").succeeded();
+        }
         release.set("image", "test/image:1");
         release.set("cpu", "100m");
         // The optimising compilers of five nodes would take most of a small machine.
