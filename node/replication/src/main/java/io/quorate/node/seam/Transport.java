@@ -15,7 +15,7 @@ public interface Transport {
         /** The peer is connected, so messages in both directions will probably arrive. */
         void onConnected(NodeId peer);
 
-        /** The connection broke. Messages in flight are probably lost. */
+        /** The connection broke. Messages in flight are probably lost. If some still arrive, this may be called again after them. */
         void onDisconnected(NodeId peer);
 
         /** A process of the peer connects for the first time. No message of an earlier process follows. */

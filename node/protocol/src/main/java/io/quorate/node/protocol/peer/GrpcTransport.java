@@ -355,6 +355,7 @@ public final class GrpcTransport implements Transport {
         if (message instanceof PeerMessage.Status) {
             forwardChannels.heardFrom(from.peer());
         }
+        from.onDelivered();
         receiver().onMessage(from.peer(), message);
     }
 

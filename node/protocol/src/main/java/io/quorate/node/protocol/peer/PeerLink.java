@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * The connection with one peer: two streams that this node opens, and two that the peer opens.
  *
  * <p>The link is connected while both outbound lanes and the peer's control stream are up. When the peer is killed, all
- * three break at once.
+ * three break at once. But its last messages may still be read after the first break, and would pass for signs of life. So
+ * the loss is reported again after them.
  *
  * <p>The messages of one turn leave as one frame per lane, or as several if they exceed the frame size. Event loop
  * only.
@@ -69,6 +70,7 @@ final class PeerLink {
     private boolean open;
     private boolean cut;
     private boolean connected;
+    private boolean hasDeliveredSinceReport;
     private final AtomicLong droppedMessages = new AtomicLong();
 
     /** The process number in the peer's last hello; 0 if there was none yet, or its release has no such number. */
@@ -78,7 +80,7 @@ final class PeerLink {
 
     /** Receives the events of a link. */
     interface Listener {
-        /** {@link #isConnected()} has changed. */
+        /** {@link #isConnected()} has changed, or the streams of a lost peer have ended after further messages. */
         void onConnectionChange(PeerLink link);
 
         /** A new process of the peer has connected. Called before any of its messages is delivered. */
@@ -263,7 +265,14 @@ final class PeerLink {
     void inboundClosed(PeerLane lane, InboundPeerStream stream) {
         if (inbound.remove(lane, stream)) {
             update();
+            if (inbound.isEmpty() && hasDeliveredSinceReport) {
+                report();
+            }
         }
+    }
+
+    void onDelivered() {
+        hasDeliveredSinceReport = true;
     }
 
     void enqueue(PeerMessage message) {
@@ -380,8 +389,13 @@ final class PeerLink {
         boolean now = control.isUp() && replicate.isUp() && inbound.containsKey(PeerLane.CONTROL);
         if (now != connected) {
             connected = now;
-            listener.onConnectionChange(this);
+            report();
         }
+    }
+
+    private void report() {
+        hasDeliveredSinceReport = false;
+        listener.onConnectionChange(this);
     }
 
     /** Fills frames for one lane, and sends each frame when it is full. Socket's loop only. */

@@ -248,6 +248,20 @@ class GrpcTransportTest {
     }
 
     @Test
+    @DisplayName("reports a lost peer again if its last messages arrive after the first of its connections broke")
+    void messagesAfterLoss() throws IOException {
+        Node[] pair = connectedPair();
+        pair[1].server.shutdownNow();
+        pair[0].awaitEvents("+n2", "-n2");
+        pair[1].send(N1, List.of(heartbeat(7)));
+        Await.until("the late message", () -> !pair[0].messages.isEmpty());
+
+        pair[1].stop();
+
+        pair[0].awaitEvents("+n2", "-n2", "-n2");
+    }
+
+    @Test
     @DisplayName("goes on after the frames that a stream asks for at first")
     void manyFrames() throws IOException {
         Node[] pair = connectedPair();
