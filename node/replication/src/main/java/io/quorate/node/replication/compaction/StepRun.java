@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>It passes the registry's barrier. The input was chosen before, so a step never drops a record that was appended
  *       after compaction was switched off.
- *   <li>It works in the background, piece by piece, with pauses.
+ *   <li>It works in the background, piece by piece, with pauses while the node has appends.
  *   <li>It lets the members finish their copies, if the step removes packs that they may lack.
  *   <li>It makes the replica hold the new base.
  * </ol>
@@ -39,10 +39,10 @@ import org.slf4j.LoggerFactory;
 final class StepRun {
     private static final Logger LOG = LoggerFactory.getLogger(StepRun.class);
 
-    /** The most that a step reads and writes. */
+    /** The most that a step reads and writes while the node has appends. */
     private static final long BYTES_PER_SECOND = 512 << 20;
 
-    /** While the node has appends, a pause lasts at least this part of the work before it, so a slow disk has time for them. */
+    /** A pause then also lasts at least this part of the work before it, so a slow disk has time for the appends. */
     private static final int WORK_PER_PAUSE = 3;
 
     /** A step waits for the members for this many times their patience. Then other partitions get their turn. */
@@ -165,7 +165,7 @@ final class StepRun {
             long tookNanos = members.nowNanos() - startNanos;
             long dueNanos = bytes * 1_000_000_000 / BYTES_PER_SECOND;
             boolean hasAppends = flushes.isRunning() || flushes.steps() != flushSteps;
-            pause(Math.max(dueNanos - tookNanos, hasAppends ? tookNanos / WORK_PER_PAUSE : 0), () -> work(begun));
+            pause(hasAppends ? Math.max(dueNanos - tookNanos, tookNanos / WORK_PER_PAUSE) : 0, () -> work(begun));
         };
         if (plan.detachable().isPresent()) {
             inBucket(begun, then);
