@@ -30,7 +30,7 @@ record NodeProcess(int id, Path configFile, Path log, String heap, List<String> 
 
     private static final int WARNS_OF_UNSAFE = 23;
 
-    /** As in bin/quorate: both compilers start later, and C2 inlines less. docs/internals/performance.md says why. */
+    /** As in bin/quorate: both compilers start later, and C2 inlines less. */
     private static final List<String> COMPILER_OPTIONS = List.of(
             "-XX:Tier3InvocationThreshold=1000",
             "-XX:Tier3MinInvocationThreshold=500",
