@@ -28,6 +28,11 @@ public interface AppendTarget {
     /** Whether this node still leads in that generation. */
     boolean isLed();
 
+    /** Whether the node's disk gets large rounds of writes, and has no headroom. */
+    default boolean isDiskBusy() {
+        return false;
+    }
+
     /** Appends a batch that is sent for the first time, without a condition. */
     default void append(Payload batch, AppendListener listener) {
         append(batch, OptionalLong.empty(), listener);

@@ -62,6 +62,11 @@ record ObservedRequests(Clock clock, ReplicaObserver observer) {
         }
 
         @Override
+        public boolean isDiskBusy() {
+            return target.isDiskBusy();
+        }
+
+        @Override
         public boolean isLed() {
             return target.isLed();
         }

@@ -25,6 +25,13 @@ import java.util.function.BooleanSupplier;
 public final class CongestionWindow {
     /** The least window is this part of the node's limit. A smaller one makes the disk's rounds so small that throughput falls. */
     private static final int LEAST_PART = 128;
+    /**
+     * A busy disk is short of operations, and joins the waiting batches of a partition into one write. So the least window then
+     * grows to hold this many batches, by {@link #MAX_GROWTH} times at most.
+     */
+    private static final int BUSY_DISK_BATCHES = 192;
+
+    private static final int MAX_GROWTH = 6;
     /** A batch takes work however small it is. */
     private static final int BATCH_BYTES = 256;
 
@@ -54,6 +61,7 @@ public final class CongestionWindow {
     private long appendedBytes;
     private long sumNanos;
     private boolean wasFull;
+    private boolean wasDiskBusy;
 
     CongestionWindow(EventLoop loop, long maxInflightBytes) {
         this.leastWindow = Math.max(BATCH_BYTES, maxInflightBytes / LEAST_PART);
@@ -129,8 +137,9 @@ public final class CongestionWindow {
         }
 
         /** The batch is committed, and is no duplicate. */
-        public void onAppended(int size, long sinceNanos) {
+        public void onAppended(int size, long sinceNanos, boolean isDiskBusy) {
             long now = loop.clock().nanoTime();
+            wasDiskBusy |= isDiskBusy;
             appends++;
             appendedBytes += BATCH_BYTES + size;
             sumNanos += now - sinceNanos;
@@ -197,19 +206,25 @@ public final class CongestionWindow {
         appends = 0;
         appendedBytes = 0;
         sumNanos = 0;
+        wasDiskBusy = false;
         wasFull = unanswered >= window;
     }
 
     private void adjustTo(long mean, double bytesPerNano) {
-        if (meanNanos.size() == REMEMBERED_INTERVALS) {
+        long wanted = wasDiskBusy ? BUSY_DISK_BATCHES * appendedBytes / appends : 0;
+        long least = Math.max(leastWindow, Math.min(wanted, MAX_GROWTH * leastWindow));
+        // A grown window keeps a queue, which must not pass for the shortest time.
+        if (least == leastWindow || meanNanos.isEmpty()) {
+            meanNanos.add(mean);
+        }
+        if (meanNanos.size() > REMEMBERED_INTERVALS) {
             meanNanos.remove();
         }
-        meanNanos.add(mean);
         long shortest = Collections.min(meanNanos);
         if (mean > shortest + shortest / 2 + QUEUE_NANOS) {
             // This is a little less than the node has under way without any queue. With more, the queues would never
             // empty, and the shortest time would creep up.
-            window = Math.max(leastWindow, Math.min(window, (long) (0.9 * bytesPerNano * shortest)));
+            window = Math.max(least, Math.min(window, (long) (0.9 * bytesPerNano * shortest)));
         } else if (wasFull) {
             window += window / 2;
         }

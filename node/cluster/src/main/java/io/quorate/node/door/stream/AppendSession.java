@@ -427,7 +427,7 @@ public final class AppendSession {
         public void onCommitted(long baseOffset, long generation, boolean duplicate) {
             onAnswered();
             if (!duplicate) {
-                window.onAppended(sizeBytes, sinceNanos);
+                window.onAppended(sizeBytes, sinceNanos, requireNonNull(target).isDiskBusy());
             }
             if (trace != null) {
                 trace.onAppended(baseOffset, recordCount, generation, duplicate);

@@ -47,6 +47,12 @@ final class FlushRoutes {
     /** Bounds the wait of a log that gets no further entries. */
     private static final int MAX_DEFERRALS = 2;
 
+    /**
+     * From this many small batches on, a round writes only a part of them, so that the logs take turns. Otherwise a batch
+     * would wait for the rest of one long round, and then for all of the next.
+     */
+    private static final int MANY_LOGS = 24;
+
     /** A smaller write with its force takes more processor time than the way through the journal. */
     private static final long LARGE_BYTES = 128 << 10;
 
@@ -65,6 +71,10 @@ final class FlushRoutes {
         this.scale = Math.max(1, 4 * BUSY_BYTES / segmentBytes);
     }
 
+    boolean isBusy() {
+        return isBusy;
+    }
+
     /** Sets the route of each log. At least one of them is not deferred. */
     void choose(Collection<LogShare> round, boolean hasHeadroom, boolean mayDefer) {
         long roundBytes = 0;
@@ -80,9 +90,13 @@ final class FlushRoutes {
             staysAlone = alone != null && alone == lastAlone;
             lastAlone = alone;
         }
-        boolean defers = mayDefer && isBusy && !hasHeadroom && !round.stream().allMatch(this::isWorthAWait);
+        boolean defers = mayDefer && isBusy && !hasHeadroom;
+        int goFirst = 0;
+        if (defers && round.stream().allMatch(this::isWorthAWait)) {
+            goFirst = round.size() < MANY_LOGS ? round.size() : round.size() / (MAX_DEFERRALS + 1);
+        }
         for (LogShare share : round) {
-            if (defers && isWorthAWait(share)) {
+            if (goFirst-- <= 0 && defers && isWorthAWait(share)) {
                 share.routeTo(Route.DEFERRED);
             } else if ((staysAlone || (isBusy && isWorthAWrite(share, hasHeadroom)))
                     && !share.store().isSettling()) {

@@ -123,6 +123,7 @@ public final class GroupCommit {
 
     private volatile boolean hasBacklog;
     private volatile boolean hasHeadroom;
+    private volatile boolean isDiskBusy;
 
     /** The persists that have found no room yet, in order. Flush thread only. */
     private final Map<Target, List<Persist>> backlog = new LinkedHashMap<>();
@@ -218,6 +219,11 @@ public final class GroupCommit {
         }
     }
 
+    /** Whether the latest round was a busy one, on a disk without headroom. Any thread. */
+    public boolean isDiskBusy() {
+        return isDiskBusy;
+    }
+
     /** A counter that rises whenever a run makes progress. Any thread. */
     public long steps() {
         return steps;
@@ -268,6 +274,7 @@ public final class GroupCommit {
         // A seal, a close and a release must follow the writes that were queued before them.
         boolean endsLogs = round.stream().anyMatch(job -> job instanceof Close || job instanceof Release);
         routes.choose(shares.values(), hasHeadroom, !endsLogs && toSeal.isEmpty());
+        isDiskBusy = routes.isBusy() && !hasHeadroom;
         List<LogShare> journaled = new ArrayList<>(shares.size());
         List<LogShare> direct = new ArrayList<>();
         for (LogShare share : shares.values()) {

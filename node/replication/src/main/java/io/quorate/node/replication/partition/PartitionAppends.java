@@ -155,6 +155,11 @@ final class PartitionAppends {
         }
 
         @Override
+        public boolean isDiskBusy() {
+            return replica.context().turns().flushes().isDiskBusy();
+        }
+
+        @Override
         public void append(
                 Payload batch,
                 boolean verified,

@@ -413,6 +413,27 @@ class BusyRoundsTest {
         assertEquals(rounds, Collections.max(passed), "batches of the heavy log that were reported earlier");
     }
 
+    @ParameterizedTest(name = "{0} logs, with headroom: {1}: rounds of {2}")
+    @CsvSource({"23, false, '[23]'", "30, false, '[10, 20]'", "90, false, '[30, 20, 40]'", "30, true, '[30]'"})
+    @DisplayName("lets many logs with small batches take turns, and says whether its disk is busy")
+    void turns(int logs, boolean hasHeadroom, String rounds) {
+        Node node = new Node(1, LARGE, logs, flush(true));
+        node.commit.setHeadroom(hasHeadroom);
+        List<Integer> flushed = new ArrayList<>();
+        node.commit.watch(new ReplicaObserver() {
+            @Override
+            public void onFlushed(int groups, long sizeBytes, long nanos) {
+                flushed.add(groups);
+            }
+        });
+
+        node.round(logs, 32 * KIB);
+
+        assertEquals(rounds, flushed.toString());
+        assertEquals(!hasHeadroom, node.commit.isDiskBusy());
+        node.logs.forEach(log -> assertEquals(log.entries, log.reported()));
+    }
+
     @Test
     @DisplayName("stops deferring when few bytes arrive, however many were deferred")
     void calmAfterBurst() {

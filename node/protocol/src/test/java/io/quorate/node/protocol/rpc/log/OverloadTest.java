@@ -29,12 +29,12 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The node serves the batches of all partitions in order, one per ms. A heavy client keeps up to 1,000 of them unanswered. */
 @DisplayName("A node that is offered more than it can replicate")
 class OverloadTest {
-    private static final Payload BATCH = Payload.wrap(new byte[16 << 10]);
     private static final long MILLI = Duration.ofMillis(1).toNanos();
     private static final int HEAVY_IN_FLIGHT = 1_000;
     private static final int PARTITIONS = 10;
@@ -45,6 +45,8 @@ class OverloadTest {
     private final NodeWithQueue node = new NodeWithQueue();
     private final Door door = new FakeSecurity(loop).door(() -> node);
 
+    private Payload batch = Payload.wrap(new byte[16 << 10]);
+    private boolean isDiskBusy;
     private long roundTripMillis;
     private long busyUntilNanos;
 
@@ -64,6 +66,54 @@ class OverloadTest {
 
         assertTrue(light.longestNanos < 250 * MILLI, light.longestNanos / MILLI + " ms");
         assertTrue(heavy.committed > 0.9 * 300_000, heavy.committed + " batches");
+    }
+
+    @Test
+    @DisplayName("keeps 3 MiB under way only while its disk is busy, and a light client stays quick")
+    void busyDisk() {
+        roundTripMillis = 2;
+        isDiskBusy = true;
+        Client heavy = new Client();
+        heavy.flood();
+        loop.pass(Duration.ofSeconds(10));
+
+        Client light = new Client();
+        for (int i = 0; i < 300; i++) {
+            light.offer(0);
+            loop.pass(Duration.ofMillis(100));
+            int underWay = HEAVY_IN_FLIGHT - heavy.unread.size();
+            assertTrue(underWay > 0.9 * (3 << 20) / batch.size(), underWay + " batches");
+        }
+        assertTrue(light.longestNanos < 250 * MILLI, light.longestNanos / MILLI + " ms");
+
+        isDiskBusy = false;
+        long fewest = fewestBytesUnderWay(heavy);
+        assertTrue(fewest < 1 << 20, fewest + " bytes");
+    }
+
+    @ParameterizedTest(name = "{0} KiB: below {1} MiB")
+    @CsvSource({"2, 1", "64, 4"})
+    @DisplayName("lets the queue of a busy disk shrink, with tiny batches and with large ones")
+    void busyDiskWithOtherBatches(int kibibytes, int mebibytes) {
+        batch = Payload.wrap(new byte[kibibytes << 10]);
+        roundTripMillis = 2;
+        isDiskBusy = true;
+        Client heavy = new Client();
+        heavy.flood();
+        loop.pass(Duration.ofSeconds(10));
+
+        long fewest = fewestBytesUnderWay(heavy);
+
+        assertTrue(fewest < mebibytes << 20, fewest + " bytes");
+    }
+
+    private long fewestBytesUnderWay(Client heavy) {
+        int fewest = HEAVY_IN_FLIGHT;
+        for (int i = 0; i < 30; i++) {
+            loop.pass(Duration.ofMillis(100));
+            fewest = Math.min(fewest, HEAVY_IN_FLIGHT - heavy.unread.size());
+        }
+        return (long) fewest * batch.size();
     }
 
     @Test
@@ -227,7 +277,7 @@ class OverloadTest {
             sessions.get(next.partition())
                     .append(
                             next.nanos(),
-                            new IncomingBatch(BATCH, false, OptionalLong.empty(), OptionalLong.empty(), ""));
+                            new IncomingBatch(batch, false, OptionalLong.empty(), OptionalLong.empty(), ""));
             readNext();
         }
 
@@ -315,6 +365,11 @@ class OverloadTest {
         @Override
         public TopicSettings settings() {
             throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public boolean isDiskBusy() {
+            return isDiskBusy;
         }
 
         @Override
