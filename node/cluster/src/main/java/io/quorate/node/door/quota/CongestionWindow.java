@@ -42,6 +42,9 @@ public final class CongestionWindow {
     /** The shortest time is the lowest mean of this many intervals with appends. */
     private static final int REMEMBERED_INTERVALS = 25;
 
+    /** In so many of these, a busy disk gets no larger window. Its queue would otherwise pass for the shortest time. */
+    private static final int DRAINING_INTERVALS = 3;
+
     private final EventLoop loop;
     private final long leastWindow;
     private final Map<Share, Runnable> waiting = new LinkedHashMap<>();
@@ -49,6 +52,7 @@ public final class CongestionWindow {
 
     private long window;
     private long unanswered;
+    private long intervals;
     /** The clients with unanswered batches. */
     private int active;
 
@@ -211,22 +215,21 @@ public final class CongestionWindow {
     }
 
     private void adjustTo(long mean, double bytesPerNano) {
-        long wanted = wasDiskBusy ? BUSY_DISK_BATCHES * appendedBytes / appends : 0;
-        long least = Math.max(leastWindow, Math.min(wanted, MAX_GROWTH * leastWindow));
-        // A grown window keeps a queue, which must not pass for the shortest time.
-        if (least == leastWindow || meanNanos.isEmpty()) {
-            meanNanos.add(mean);
-        }
-        if (meanNanos.size() > REMEMBERED_INTERVALS) {
+        if (meanNanos.size() == REMEMBERED_INTERVALS) {
             meanNanos.remove();
         }
+        meanNanos.add(mean);
         long shortest = Collections.min(meanNanos);
         if (mean > shortest + shortest / 2 + QUEUE_NANOS) {
             // This is a little less than the node has under way without any queue. With more, the queues would never
             // empty, and the shortest time would creep up.
-            window = Math.max(least, Math.min(window, (long) (0.9 * bytesPerNano * shortest)));
+            window = Math.max(leastWindow, Math.min(window, (long) (0.9 * bytesPerNano * shortest)));
         } else if (wasFull) {
             window += window / 2;
+        }
+        if (intervals++ % REMEMBERED_INTERVALS >= DRAINING_INTERVALS && wasDiskBusy) {
+            long wanted = BUSY_DISK_BATCHES * appendedBytes / appends;
+            window = Math.max(window, Math.min(wanted, MAX_GROWTH * leastWindow));
         }
     }
 }

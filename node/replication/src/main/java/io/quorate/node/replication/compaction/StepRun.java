@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 final class StepRun {
     private static final Logger LOG = LoggerFactory.getLogger(StepRun.class);
 
-    /** The most that a step reads and writes while the node has appends. */
+    /** Limits a piece of work during which the node has flushed appends. */
     private static final long BYTES_PER_SECOND = 512 << 20;
 
     /** A pause then also lasts at least this part of the work before it, so a slow disk has time for the appends. */

@@ -48,7 +48,7 @@ final class FlushRoutes {
     private static final int MAX_DEFERRALS = 2;
 
     /**
-     * From this many small batches on, a round writes only a part of them, so that the logs take turns. Otherwise a batch
+     * From this many logs with small batches on, a round writes only a part of them, so that the logs take turns. Otherwise a batch
      * would wait for the rest of one long round, and then for all of the next.
      */
     private static final int MANY_LOGS = 24;

@@ -219,7 +219,7 @@ public final class GroupCommit {
         }
     }
 
-    /** Whether the latest round was a busy one, on a disk without headroom. Any thread. */
+    /** Whether the recent rounds with entries were large, on a disk without headroom. Any thread. */
     public boolean isDiskBusy() {
         return isDiskBusy;
     }

@@ -69,51 +69,62 @@ class OverloadTest {
     }
 
     @Test
-    @DisplayName("keeps 3 MiB under way only while its disk is busy, and a light client stays quick")
+    @DisplayName("keeps 3 MiB under way most of the time only while its disk is busy, and a light client stays quick")
     void busyDisk() {
         roundTripMillis = 2;
         isDiskBusy = true;
         Client heavy = new Client();
         heavy.flood();
-        loop.pass(Duration.ofSeconds(10));
-
         Client light = new Client();
-        for (int i = 0; i < 300; i++) {
+
+        double busy = meanBytesUnderWay(heavy, light);
+        isDiskBusy = false;
+        double calm = meanBytesUnderWay(heavy, light);
+
+        assertTrue(busy > 0.8 * (3 << 20) && calm < 2 << 20, busy + " and " + calm + " bytes");
+        assertTrue(light.longestNanos < 250 * MILLI, light.longestNanos / MILLI + " ms");
+    }
+
+    private double meanBytesUnderWay(Client heavy, Client light) {
+        long batches = 0;
+        for (int i = 0; i < 600; i++) {
             light.offer(0);
             loop.pass(Duration.ofMillis(100));
-            int underWay = HEAVY_IN_FLIGHT - heavy.unread.size();
-            assertTrue(underWay > 0.9 * (3 << 20) / batch.size(), underWay + " batches");
+            batches += HEAVY_IN_FLIGHT - heavy.unread.size();
         }
-        assertTrue(light.longestNanos < 250 * MILLI, light.longestNanos / MILLI + " ms");
-
-        isDiskBusy = false;
-        long fewest = fewestBytesUnderWay(heavy);
-        assertTrue(fewest < 1 << 20, fewest + " bytes");
+        return batches * batch.size() / 600.0;
     }
 
     @ParameterizedTest(name = "{0} KiB: below {1} MiB")
-    @CsvSource({"2, 1", "64, 4"})
-    @DisplayName("lets the queue of a busy disk shrink, with tiny batches and with large ones")
-    void busyDiskWithOtherBatches(int kibibytes, int mebibytes) {
+    @CsvSource({"2, 1.5", "64, 8"})
+    @DisplayName("keeps the queue of a busy disk short, with tiny batches and with large ones")
+    void busyDiskWithOtherBatches(int kibibytes, double mebibytes) {
         batch = Payload.wrap(new byte[kibibytes << 10]);
         roundTripMillis = 2;
         isDiskBusy = true;
         Client heavy = new Client();
         heavy.flood();
-        loop.pass(Duration.ofSeconds(10));
 
-        long fewest = fewestBytesUnderWay(heavy);
+        double bytes = meanBytesUnderWay(heavy, new Client());
 
-        assertTrue(fewest < mebibytes << 20, fewest + " bytes");
+        assertTrue(bytes < mebibytes * (1 << 20), bytes + " bytes");
     }
 
-    private long fewestBytesUnderWay(Client heavy) {
-        int fewest = HEAVY_IN_FLIGHT;
-        for (int i = 0; i < 30; i++) {
-            loop.pass(Duration.ofMillis(100));
-            fewest = Math.min(fewest, HEAVY_IN_FLIGHT - heavy.unread.size());
-        }
-        return (long) fewest * batch.size();
+    @Test
+    @DisplayName("fills a busy disk again within seconds after its followers have become very distant")
+    void busyDiskWithDistantFollowers() {
+        roundTripMillis = 2;
+        isDiskBusy = true;
+        Client heavy = new Client();
+        heavy.flood();
+        loop.pass(Duration.ofSeconds(10));
+        roundTripMillis = 400;
+        loop.pass(Duration.ofSeconds(10));
+
+        heavy.committed = 0;
+        loop.pass(Duration.ofSeconds(30));
+
+        assertTrue(heavy.committed > 0.7 * 30_000, heavy.committed + " batches");
     }
 
     @Test
