@@ -58,6 +58,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -454,6 +455,10 @@ public final class QuorateServer implements AutoCloseable {
 
     /** Stops the server after a bug or a fatal disk fault, then calls {@link ServerOptions#onFatal}. */
     private void fail(Throwable failure) {
+        if (stopping.get() && failure instanceof RejectedExecutionException) {
+            LOG.warn("the stop cannot wait for the disk any longer; the next start checks the logs as after a crash");
+            return;
+        }
         if (stopping.get() || !failed.compareAndSet(false, true)) {
             LOG.error("a further failure", failure);
             return;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tells from the counters of the data directory's device whether it is at its limit. No system tells the limits of a
- * volume, so this goes by their effect: the device is never idle, and operations queue up. Event loop only.
+ * volume, so this goes by their effect: the device is hardly idle, and operations queue up. Event loop only.
  */
 final class DeviceLoad {
     private static final long WINDOW_MILLIS = 5_000;
@@ -17,6 +17,11 @@ final class DeviceLoad {
 
     /** A log with one record in flight keeps a device busy too. That waits for its latency, and not for a limit. */
     private static final double QUEUED_OPERATIONS = 2;
+
+    /** A throttled volume works in bursts, so it has short pauses even at its limit. A longer queue gives that away. */
+    private static final double BURSTS_SHARE = 0.85;
+
+    private static final double BURSTS_QUEUED_OPERATIONS = 4;
 
     /** A local SSD that is quicker serves its queue in parallel, and has more to give. */
     static final double SLOW_MILLIS = 2;
@@ -51,9 +56,10 @@ final class DeviceLoad {
 
     private Optional<Saturation> judge(DeviceCounters work, long millis) {
         long bytes = work.readBytes() + work.writtenBytes();
+        boolean hasLongQueue = work.operationMillis() >= BURSTS_QUEUED_OPERATIONS * millis;
         if (work.operations() <= 0
                 || queuedBytes < Math.max(OWN_BYTES, bytes / OWN_PART)
-                || work.busyMillis() < BUSY_SHARE * millis
+                || work.busyMillis() < (hasLongQueue ? BURSTS_SHARE : BUSY_SHARE) * millis
                 || work.operationMillis() < QUEUED_OPERATIONS * millis
                 || work.operationMillis() < SLOW_MILLIS * work.operations()) {
             return Optional.empty();

@@ -31,12 +31,14 @@ class DeviceLoadTest {
     @CsvSource({
         "a full volume, 100, 1000, 5000, 90000, true",
         "a volume with pauses, 100, 1000, 4000, 90000, false",
+        "short pauses and a long queue, 100, 1000, 4300, 90000, true",
+        "short pauses and a short queue, 100, 1000, 4400, 17500, false",
         "one flush after the other, 100, 1000, 5000, 5000, false",
         "a local SSD with a deep queue, 100, 100000, 5000, 90000, false",
         "a node that hardly writes, 5, 1000, 5000, 90000, false",
         "no operation has ended, 100, 0, 5000, 90000, false"
     })
-    @DisplayName("is at its limit if it is never idle, and the slow operations of a busy node queue up")
+    @DisplayName("is at its limit if it is hardly idle, and the slow operations of a busy node queue up")
     void rule(
             String situation,
             long ownMebibytes,
