@@ -456,7 +456,7 @@ public final class QuorateServer implements AutoCloseable {
     /** Stops the server after a bug or a fatal disk fault, then calls {@link ServerOptions#onFatal}. */
     private void fail(Throwable failure) {
         if (stopping.get() && failure instanceof RejectedExecutionException) {
-            LOG.warn("the stop cannot wait for the disk any longer; the next start checks the logs as after a crash");
+            LOG.warn("some work had not ended when the server stopped its threads");
             return;
         }
         if (stopping.get() || !failed.compareAndSet(false, true)) {
