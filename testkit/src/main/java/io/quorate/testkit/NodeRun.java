@@ -185,5 +185,10 @@ final class NodeRun {
         public boolean inEventLoop() {
             return real.inEventLoop();
         }
+
+        @Override
+        public double slowdown() {
+            return real.slowdown();
+        }
     }
 }

@@ -140,6 +140,7 @@ final class NodeReplicas {
                 member.contacts.others(),
                 settings.raft(),
                 () -> isOn(Feature.FAILURE_DETECTOR),
+                loop::slowdown,
                 gossip::tellAlive,
                 ticked::suspected,
                 ticked::silent);

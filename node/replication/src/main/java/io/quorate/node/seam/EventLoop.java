@@ -19,4 +19,12 @@ public interface EventLoop extends Executor {
     Clock clock();
 
     boolean inEventLoop();
+
+    /**
+     * Returns how many times longer the loop's work since the last call has taken, because its thread waited for a
+     * core. It is 1 if that is unknown. Call it on the loop.
+     */
+    default double slowdown() {
+        return 1;
+    }
 }

@@ -65,6 +65,11 @@ public final class GuardedLoop implements EventLoop {
         return loop.inEventLoop();
     }
 
+    @Override
+    public double slowdown() {
+        return loop.slowdown();
+    }
+
     /** Whether the node has halted, so that no task runs any more. */
     public boolean halted() {
         return whole == this ? halted : whole.halted();

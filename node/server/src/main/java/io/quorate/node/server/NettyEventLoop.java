@@ -59,6 +59,7 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
     private final boolean epoll;
     private final Consumer<Throwable> onUncaught;
     private final SocketMemory memory;
+    private final RunQueueDelay runQueue = new RunQueueDelay(RunQueueDelay.OF_THIS_THREAD);
 
     /**
      * Creates the loop. Netty starts its thread with the first task.
@@ -109,6 +110,11 @@ public final class NettyEventLoop implements EventLoop, NetworkThread {
     @Override
     public boolean inEventLoop() {
         return netty.inEventLoop();
+    }
+
+    @Override
+    public double slowdown() {
+        return runQueue.slowdown();
     }
 
     @Override

@@ -72,6 +72,7 @@ public final class VirtualNode {
         long nanosPerOperation;
         long diskBusyUntil;
         long frozenUntil;
+        double slowdown = 1;
         /** The tasks that a running slow flush submits to the loop. They are delayed until the disk is done. */
         private List<Runnable> submittedByFlush;
 
@@ -172,6 +173,11 @@ public final class VirtualNode {
         @Override
         public boolean inEventLoop() {
             return true;
+        }
+
+        @Override
+        public double slowdown() {
+            return slowdown;
         }
     }
 
@@ -434,6 +440,11 @@ public final class VirtualNode {
     /** Stops the process for this time, as SIGSTOP does. Its connections stand, and its input waits. */
     public void freeze(long millis) {
         process.frozenUntil = process.time.nanoTime() + millis * 1_000_000;
+    }
+
+    /** Makes the loop report that it waits for cores. Its tasks are not delayed. */
+    public void reportSlowdown(double slowdown) {
+        process.slowdown = slowdown;
     }
 
     /** Blocks writes and flushes until {@link #unhangDisk}. Everything else continues. */

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The patience is a minimum election timeout, plus three times the worst recent delay: that of the peer's messages, or that of this
  * node's own loop. So it is short on a quiet machine and long on a starved one.
+ *
+ * <p>Those delays do not foretell a full garbage collection, which is rare and lasts far longer. So a node that waits for
+ * cores also allows its peers the time that a collection would take at its own pace. A node with free cores does not, since it
+ * would be the better leader.
  *
  * <p>Time is counted in ticks of the loop. So a process that was paused reads its waiting messages before it considers
  * a peer silent. Event loop only.
@@ -30,6 +35,11 @@ public final class PeerLiveness {
     private static final int HALF_LIFE_TIMEOUTS = 75;
     /** A longer delay that has also outlasted the patience is an outage, and says nothing about the next delay. */
     private static final int OUTAGE_TIMEOUTS = 2;
+
+    /** A collection may need this part of a minimum election timeout on a free core. */
+    private static final double COLLECTION_TIMEOUTS = 1.0 / 3;
+    /** The slowdown is measured once per timeout. A neighbour's short pause must not end the patience in a collection. */
+    private static final double SLOWDOWN_DECAY = 0.95;
 
     /** A cluster with users stops serving if its registry has no leader for 4.5 s. This leaves time for the election. */
     private static final int MAX_PATIENCE_TIMEOUTS = 7;
@@ -48,6 +58,7 @@ public final class PeerLiveness {
 
     private final RaftConfig config;
     private final BooleanSupplier isOn;
+    private final DoubleSupplier slowdown;
     private final Runnable sendSign;
     private final Consumer<NodeId> onSuspected;
     private final ObjIntConsumer<NodeId> onSilent;
@@ -58,11 +69,14 @@ public final class PeerLiveness {
 
     private int ticksSinceSign;
     private double worstOwnDelayTicks;
+    private int ticksSinceSlowdown;
+    private double worstSlowdown = 1;
 
     /**
      * @param others all other nodes
      * @param isOn whether all nodes send regular signs. Otherwise only those with idle groups do, and no peer is trusted
      *     or suspected: each group counts its own time
+     * @param slowdown see {@link io.quorate.node.seam.EventLoop#slowdown}
      * @param sendSign sends a sign of life to all peers
      * @param onSuspected called once per silence, when it has lasted the patience
      * @param onSilent called then too, with the silent ticks. After a broken connection it needs only an election timeout
@@ -71,11 +85,13 @@ public final class PeerLiveness {
             Iterable<NodeId> others,
             RaftConfig config,
             BooleanSupplier isOn,
+            DoubleSupplier slowdown,
             Runnable sendSign,
             Consumer<NodeId> onSuspected,
             ObjIntConsumer<NodeId> onSilent) {
         this.config = config;
         this.isOn = isOn;
+        this.slowdown = slowdown;
         this.sendSign = sendSign;
         this.onSuspected = onSuspected;
         this.onSilent = onSilent;
@@ -129,15 +145,23 @@ public final class PeerLiveness {
     }
 
     private int patienceTicks(double peerDelayTicks) {
-        int least = config.electionTimeoutTicks();
-        double delayTicks = isOn.getAsBoolean() ? Math.max(peerDelayTicks, worstOwnDelayTicks) : 0;
-        return (int) Math.min(MAX_PATIENCE_TIMEOUTS * least, least + DELAY_FACTOR * delayTicks);
+        int timeout = config.electionTimeoutTicks();
+        if (!isOn.getAsBoolean()) {
+            return timeout;
+        }
+        double least = timeout * Math.max(1, COLLECTION_TIMEOUTS * worstSlowdown);
+        double delayTicks = Math.max(peerDelayTicks, worstOwnDelayTicks);
+        return (int) Math.min(MAX_PATIENCE_TIMEOUTS * timeout, least + DELAY_FACTOR * delayTicks);
     }
 
     /** @param hasIdleGroups whether this node has an idle group, so that its peers depend on its signs */
     public void tick(boolean hasIdleGroups) {
         lastNoted = null;
         worstOwnDelayTicks *= decayPerTick;
+        if (++ticksSinceSlowdown >= config.electionTimeoutTicks()) {
+            ticksSinceSlowdown = 0;
+            worstSlowdown = Math.max(SLOWDOWN_DECAY * worstSlowdown, slowdown.getAsDouble());
+        }
         if (++ticksSinceSign >= signTicks() && (hasIdleGroups || isOn.getAsBoolean())) {
             ticksSinceSign = 0;
             sendSign.run();

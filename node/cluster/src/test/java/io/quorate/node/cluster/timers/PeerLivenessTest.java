@@ -21,6 +21,7 @@ class PeerLivenessTest {
             List.of(N2, N3),
             new RaftConfig(TIMEOUT, 3, 1, 1, 1, 1, 0),
             () -> false,
+            () -> 20,
             () -> told.add("sign"),
             peer -> told.add(peer + " is suspected"),
             (peer, ticks) -> told.add(peer + " " + ticks));

@@ -127,6 +127,39 @@ class FailureDetectorTest {
         assertEquals(newLeaders, generations().stream().reduce(0L, Long::sum) - before);
     }
 
+    @ParameterizedTest(name = "slowed down {0} times, and {1} ms ago: {2} new leaders")
+    @CsvSource({"13, 0, 0", "13, 500, 0", "13, 10000, 8", "3, 0, 8"})
+    @DisplayName("a collection of 1.2 s moves nothing while all nodes wait long for cores")
+    void collectionBesideNeighbour(double slowdown, long calmMillis, long newLeaders) {
+        start(12, 50);
+        long before = generations().stream().reduce(0L, Long::sum);
+        cluster.all().forEach(node -> node.reportSlowdown(slowdown));
+        cluster.run(500);
+        if (calmMillis > 0) {
+            cluster.all().forEach(node -> node.reportSlowdown(1));
+            cluster.run(calmMillis);
+        }
+
+        leader.freeze(1_200);
+        cluster.run(1_300);
+        cluster.awaitLastingLeaders();
+
+        assertEquals(newLeaders, generations().stream().reduce(0L, Long::sum) - before);
+    }
+
+    @ParameterizedTest(name = "slowed down {0} times: within {1} ms")
+    @CsvSource({"3, 0", "1000, 2400"})
+    @DisplayName("waits for cores delay the failover of a frozen leader by six election timeouts at most")
+    void frozenBesideNeighbour(double slowdown, long delayMillis) {
+        start(1, 50);
+        cluster.all().forEach(node -> node.reportSlowdown(slowdown));
+        cluster.run(500);
+
+        leader.freeze(9_000);
+
+        assertReplacedWithin(delayMillis + QUICK_MILLIS);
+    }
+
     @Test
     @DisplayName("a starved node that freezes is replaced after seven election timeouts at most")
     void starvedThenFrozen() {
