@@ -242,7 +242,7 @@ class DiagnosisTest {
                                 "6 s ago node 2 got no answer from its disk any more")),
                 new Case(
                         "volumes at their limits",
-                        new World().saturated(1, 125 << 20, 900).saturated(3, 40 << 20, 3_000),
+                        new World().saturated(1, 125 << 20, 900, false).saturated(3, 40 << 20, 3_000, true),
                         How.WELL,
                         List.of(Cause.DISK_SATURATED, Cause.DISK_SATURATED),
                         List.of(

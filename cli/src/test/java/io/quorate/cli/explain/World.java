@@ -168,13 +168,14 @@ final class World {
         return this;
     }
 
-    World saturated(int node, long bytesPerSecond, long operationsPerSecond) {
+    World saturated(int node, long bytesPerSecond, long operationsPerSecond, boolean byOperations) {
         members.get(node)
                 .disk
                 .getSaturationBuilder()
                 .setBytesPerSecond(bytesPerSecond)
                 .setOperationsPerSecond(operationsPerSecond)
-                .setOperationMs(30);
+                .setOperationMs(30)
+                .setByOperations(byOperations);
         return this;
     }
 

@@ -105,7 +105,8 @@ public record ClusterView(
             long pendingMillis, boolean stalled, SpaceLevel space, long freeBytes, Optional<Saturation> saturation) {}
 
     /** The recent work of a device that is at its limit. */
-    public record Saturation(long bytesPerSecond, long operationsPerSecond, long operationMillis) {}
+    public record Saturation(
+            long bytesPerSecond, long operationsPerSecond, long operationMillis, boolean byOperations) {}
 
     /**
      * The progress of scrubbing on the reporting node.

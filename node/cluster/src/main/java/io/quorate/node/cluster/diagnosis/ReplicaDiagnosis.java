@@ -27,9 +27,6 @@ final class ReplicaDiagnosis {
     /** No promise: whether a restore has left a node out shows only when that node runs. */
     static final String MAY_CATCH_UP = "; it catches up, or the status then says why not";
 
-    /** With larger operations, the usual volumes of clouds run out of bytes first: gp3 has 125 MiB/s for 3,000 of them. */
-    private static final long LARGE_OPERATION_BYTES = 40 << 10;
-
     private final PartitionEvidence partition;
     private final Evidence evidence;
     private final GroupView group;
@@ -182,7 +179,7 @@ final class ReplicaDiagnosis {
     }
 
     private void addSaturation(int node, DiskSaturation load) {
-        boolean byBytes = load.getBytesPerSecond() >= LARGE_OPERATION_BYTES * load.getOperationsPerSecond();
+        boolean byBytes = !load.getByOperations();
         findings.add(
                 Cause.DISK_SATURATED,
                 Severity.INFO,

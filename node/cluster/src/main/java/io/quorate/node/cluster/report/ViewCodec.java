@@ -189,7 +189,8 @@ public final class ViewCodec {
         view.saturation().ifPresent(load -> disk.getSaturationBuilder()
                 .setBytesPerSecond(load.bytesPerSecond())
                 .setOperationsPerSecond(load.operationsPerSecond())
-                .setOperationMs(load.operationMillis()));
+                .setOperationMs(load.operationMillis())
+                .setByOperations(load.byOperations()));
         return disk.build();
     }
 

@@ -32,6 +32,7 @@ final class DeviceLoad {
     static final long OWN_BYTES = 2 << 20;
 
     private long queuedBytes;
+    private DeviceRates rates = new DeviceRates();
     private @Nullable DeviceCounters earlier;
     private long earlierNanos;
     private Optional<Saturation> saturation = Optional.empty();
@@ -42,6 +43,7 @@ final class DeviceLoad {
 
     void onCounters(Optional<DeviceCounters> counters, long nanos) {
         long millis = TimeUnit.NANOSECONDS.toMillis(nanos - earlierNanos);
+        counters.ifPresent(now -> rates.add(now, nanos));
         if (earlier == null || counters.isEmpty()) {
             saturation = Optional.empty();
         } else if (millis >= WINDOW_MILLIS) {
@@ -52,6 +54,8 @@ final class DeviceLoad {
         earlier = counters.orElse(null);
         earlierNanos = nanos;
         queuedBytes = 0;
+        rates = new DeviceRates();
+        counters.ifPresent(now -> rates.add(now, nanos));
     }
 
     private Optional<Saturation> judge(DeviceCounters work, long millis) {
@@ -65,7 +69,10 @@ final class DeviceLoad {
             return Optional.empty();
         }
         return Optional.of(new Saturation(
-                1000 * bytes / millis, 1000 * work.operations() / millis, work.operationMillis() / work.operations()));
+                1000 * bytes / millis,
+                1000 * work.operations() / millis,
+                work.operationMillis() / work.operations(),
+                rates.isLimitedByOperations(work)));
     }
 
     /** Present if the device was at its limit during the last window. */

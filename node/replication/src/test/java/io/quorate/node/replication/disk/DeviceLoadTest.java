@@ -50,7 +50,32 @@ class DeviceLoadTest {
         load.onQueued(ownMebibytes * MIB);
         read(5, 125, operations, busyMillis, operationMillis);
 
-        assertEquals(isAtLimit ? Optional.of(new Saturation(25 * MIB, 200, 90)) : Optional.empty(), load.saturation());
+        assertEquals(
+                isAtLimit ? Optional.of(new Saturation(25 * MIB, 200, 90, false)) : Optional.empty(),
+                load.saturation());
+    }
+
+    @ParameterizedTest(name = "{0}: by operations {3}")
+    @CsvSource({
+        "large operations at a steady rate, 13 23 26 23 21, 304 302 302 300 301, true",
+        "small operations with steady bytes, 25 25 25 25 25, 851 959 865 786 915, false",
+        "both steady and large operations, 25 25 25 25 25, 167 168 166 167 166, false",
+        "both steady and small operations, 25 25 25 25 25, 3000 3000 3000 3000 3000, true",
+        "neither steady and large operations, 20 25 22 27 25, 200 270 230 260 240, false"
+    })
+    @DisplayName("is limited in the rate that stays steady, or else as the size of its operations suggests")
+    void kindOfLimit(String situation, String mebibytes, String operations, boolean byOperations) {
+        read(0, 0, 0, 0, 0);
+        load.onQueued(100 * MIB);
+        long allMebibytes = 0;
+        long allOperations = 0;
+        for (int second = 1; second <= 5; second++) {
+            allMebibytes += Long.parseLong(mebibytes.split(" ", -1)[second - 1]);
+            allOperations += Long.parseLong(operations.split(" ", -1)[second - 1]);
+            read(second, allMebibytes, allOperations, 1000L * second, 18_000L * second);
+        }
+
+        assertEquals(byOperations, load.saturation().orElseThrow().byOperations());
     }
 
     @Test
@@ -77,9 +102,10 @@ class DeviceLoadTest {
                 .setSaturation(DiskSaturation.newBuilder()
                         .setBytesPerSecond(1)
                         .setOperationsPerSecond(2)
-                        .setOperationMs(3))
+                        .setOperationMs(3)
+                        .setByOperations(true))
                 .build();
 
-        assertEquals("2a06080110021803", HexFormat.of().formatHex(disk.toByteArray()));
+        assertEquals("2a080801100218032001", HexFormat.of().formatHex(disk.toByteArray()));
     }
 }
