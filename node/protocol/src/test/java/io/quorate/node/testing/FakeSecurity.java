@@ -49,7 +49,12 @@ public final class FakeSecurity implements Security {
 
     /** Returns an open door that decides on this state. */
     public Door door(Supplier<NodeApi> node) {
-        Door door = new Door(CLUSTER, node, loop, loop, loop, new Random(1)::nextBytes, 64 << 20, MAX_UNREAD_BYTES);
+        return door(node, 64 << 20);
+    }
+
+    public Door door(Supplier<NodeApi> node, long maxInflightBytes) {
+        Door door =
+                new Door(CLUSTER, node, loop, loop, loop, new Random(1)::nextBytes, maxInflightBytes, MAX_UNREAD_BYTES);
         door.open(this, false);
         return door;
     }

@@ -32,6 +32,8 @@ public final class CongestionWindow {
     private static final int BUSY_DISK_BATCHES = 192;
 
     private static final int MAX_GROWTH = 6;
+    /** More memory makes no disk faster, and a slow one must empty this queue within the draining intervals. */
+    private static final long MAX_BUSY_DISK_BYTES = 3 << 20;
     /** A batch takes work however small it is. */
     private static final int BATCH_BYTES = 256;
 
@@ -47,6 +49,7 @@ public final class CongestionWindow {
 
     private final EventLoop loop;
     private final long leastWindow;
+    private final long mostForBusyDisk;
     private final Map<Share, Runnable> waiting = new LinkedHashMap<>();
     private final ArrayDeque<Long> meanNanos = new ArrayDeque<>();
 
@@ -69,6 +72,7 @@ public final class CongestionWindow {
 
     CongestionWindow(EventLoop loop, long maxInflightBytes) {
         this.leastWindow = Math.max(BATCH_BYTES, maxInflightBytes / LEAST_PART);
+        this.mostForBusyDisk = Math.min(MAX_BUSY_DISK_BYTES, MAX_GROWTH * leastWindow);
         this.window = leastWindow;
         this.loop = loop;
         this.startNanos = loop.clock().nanoTime();
@@ -229,7 +233,7 @@ public final class CongestionWindow {
         }
         if (intervals++ % REMEMBERED_INTERVALS >= DRAINING_INTERVALS && wasDiskBusy) {
             long wanted = BUSY_DISK_BATCHES * appendedBytes / appends;
-            window = Math.max(window, Math.min(wanted, MAX_GROWTH * leastWindow));
+            window = Math.max(window, Math.min(wanted, mostForBusyDisk));
         }
     }
 }

@@ -43,10 +43,11 @@ class OverloadTest {
 
     private final TimedLoop loop = new TimedLoop();
     private final NodeWithQueue node = new NodeWithQueue();
-    private final Door door = new FakeSecurity(loop).door(() -> node);
+    private Door door = new FakeSecurity(loop).door(() -> node);
 
     private Payload batch = Payload.wrap(new byte[16 << 10]);
     private boolean isDiskBusy;
+    private long millisPerBatch = 1;
     private long roundTripMillis;
     private long busyUntilNanos;
 
@@ -108,6 +109,22 @@ class OverloadTest {
         double bytes = meanBytesUnderWay(heavy, new Client());
 
         assertTrue(bytes < mebibytes * (1 << 20), bytes + " bytes");
+    }
+
+    @Test
+    @DisplayName("queues no more for a busy disk of 25 MiB/s than for a calm one, if it has 1 GiB for appends")
+    void slowDiskWithMuchMemory() {
+        door = new FakeSecurity(loop).door(() -> node, 1 << 30);
+        batch = Payload.wrap(new byte[256 << 10]);
+        millisPerBatch = 10;
+        Client heavy = new Client();
+        heavy.flood();
+
+        double calm = meanBytesUnderWay(heavy, new Client());
+        isDiskBusy = true;
+        double busy = meanBytesUnderWay(heavy, new Client());
+
+        assertTrue(busy < 1.2 * calm, busy + " and " + calm + " bytes");
     }
 
     @Test
@@ -353,7 +370,7 @@ class OverloadTest {
                 AppendListener listener) {
             if (commits) {
                 long now = loop.clock().nanoTime();
-                busyUntilNanos = Math.max(busyUntilNanos, now) + MILLI;
+                busyUntilNanos = Math.max(busyUntilNanos, now) + millisPerBatch * MILLI;
                 loop.schedule(busyUntilNanos - now + roundTripMillis * MILLI, () -> listener.onCommitted(0, 1, false));
             }
         }
