@@ -139,6 +139,7 @@ final class NodeReplicas {
         liveness = new PeerLiveness(
                 member.contacts.others(),
                 settings.raft(),
+                settings.tickMillis(),
                 () -> isOn(Feature.FAILURE_DETECTOR),
                 loop::slowdown,
                 gossip::tellAlive,

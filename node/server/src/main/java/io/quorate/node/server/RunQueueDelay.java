@@ -14,7 +14,7 @@ final class RunQueueDelay {
     /** The nanoseconds on a core and those in a run queue, then the number of time slices. */
     private static final Pattern COUNTERS = Pattern.compile("(\\d{1,18}) (\\d{1,18}) \\d+\\s*");
 
-    /** A thread that has hardly run is judged as if it had run this long, so that one late wake-up means little. */
+    /** A thread that has hardly run is judged as if it had run this long, so that short waits mean little. */
     private static final long LEAST_RUN_NANOS = 1_000_000;
 
     private final Path file;

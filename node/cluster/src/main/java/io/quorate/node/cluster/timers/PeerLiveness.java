@@ -36,8 +36,10 @@ public final class PeerLiveness {
     /** A longer delay that has also outlasted the patience is an outage, and says nothing about the next delay. */
     private static final int OUTAGE_TIMEOUTS = 2;
 
-    /** A collection may need this part of a minimum election timeout on a free core. */
-    private static final double COLLECTION_TIMEOUTS = 1.0 / 3;
+    /** A collection may need this long on a free core, or a third of a shorter election timeout. */
+    private static final double COLLECTION_MILLIS = 133;
+    /** This gives a collection 2.4 s, however long the timeout is. It leaves the registry time too. */
+    private static final double MAX_SLOWDOWN = 18;
     /** The slowdown is measured once per timeout. A neighbour's short pause must not end the patience in a collection. */
     private static final double SLOWDOWN_DECAY = 0.95;
 
@@ -63,6 +65,7 @@ public final class PeerLiveness {
     private final Consumer<NodeId> onSuspected;
     private final ObjIntConsumer<NodeId> onSilent;
     private final double decayPerTick;
+    private final double collectionTicks;
     private final Map<NodeId, Peer> peers = new TreeMap<>();
     /** The peer that was noted last in this tick. A frame has hundreds of messages from the same one. */
     private @Nullable NodeId lastNoted;
@@ -70,6 +73,7 @@ public final class PeerLiveness {
     private int ticksSinceSign;
     private double worstOwnDelayTicks;
     private int ticksSinceSlowdown;
+    private double lastSlowdown = 1;
     private double worstSlowdown = 1;
 
     /**
@@ -84,6 +88,7 @@ public final class PeerLiveness {
     public PeerLiveness(
             Iterable<NodeId> others,
             RaftConfig config,
+            int tickMillis,
             BooleanSupplier isOn,
             DoubleSupplier slowdown,
             Runnable sendSign,
@@ -96,6 +101,7 @@ public final class PeerLiveness {
         this.onSuspected = onSuspected;
         this.onSilent = onSilent;
         this.decayPerTick = StrictMath.pow(0.5, 1.0 / ((long) HALF_LIFE_TIMEOUTS * config.electionTimeoutTicks()));
+        this.collectionTicks = Math.min(COLLECTION_MILLIS / tickMillis, config.electionTimeoutTicks() / 3.0);
         others.forEach(peer -> peers.put(peer, new Peer()));
     }
 
@@ -149,7 +155,7 @@ public final class PeerLiveness {
         if (!isOn.getAsBoolean()) {
             return timeout;
         }
-        double least = timeout * Math.max(1, COLLECTION_TIMEOUTS * worstSlowdown);
+        double least = Math.max(timeout, collectionTicks * worstSlowdown);
         double delayTicks = Math.max(peerDelayTicks, worstOwnDelayTicks);
         return (int) Math.min(MAX_PATIENCE_TIMEOUTS * timeout, least + DELAY_FACTOR * delayTicks);
     }
@@ -160,13 +166,20 @@ public final class PeerLiveness {
         worstOwnDelayTicks *= decayPerTick;
         if (++ticksSinceSlowdown >= config.electionTimeoutTicks()) {
             ticksSinceSlowdown = 0;
-            worstSlowdown = Math.max(SLOWDOWN_DECAY * worstSlowdown, slowdown.getAsDouble());
+            measureSlowdown();
         }
         if (++ticksSinceSign >= signTicks() && (hasIdleGroups || isOn.getAsBoolean())) {
             ticksSinceSign = 0;
             sendSign.run();
         }
         peers.forEach(this::countSilence);
+    }
+
+    /** One late wake-up of a quiet loop looks like a great slowdown. So only the lesser of two in a row counts. */
+    private void measureSlowdown() {
+        double now = Math.min(MAX_SLOWDOWN, slowdown.getAsDouble());
+        worstSlowdown = Math.max(SLOWDOWN_DECAY * worstSlowdown, Math.min(lastSlowdown, now));
+        lastSlowdown = now;
     }
 
     private void countSilence(NodeId node, Peer peer) {

@@ -20,6 +20,7 @@ class PeerLivenessTest {
     private final PeerLiveness liveness = new PeerLiveness(
             List.of(N2, N3),
             new RaftConfig(TIMEOUT, 3, 1, 1, 1, 1, 0),
+            20,
             () -> false,
             () -> 20,
             () -> told.add("sign"),

@@ -127,14 +127,14 @@ class FailureDetectorTest {
         assertEquals(newLeaders, generations().stream().reduce(0L, Long::sum) - before);
     }
 
-    @ParameterizedTest(name = "slowed down {0} times, and {1} ms ago: {2} new leaders")
-    @CsvSource({"13, 0, 0", "13, 500, 0", "13, 10000, 8", "3, 0, 8"})
+    @ParameterizedTest(name = "slowed down {0} times for {1} ms, until {2} ms ago: {3} new leaders")
+    @CsvSource({"13, 900, 0, 0", "13, 900, 500, 0", "13, 900, 10000, 8", "3, 900, 0, 8", "100, 400, 1, 8"})
     @DisplayName("a collection of 1.2 s moves nothing while all nodes wait long for cores")
-    void collectionBesideNeighbour(double slowdown, long calmMillis, long newLeaders) {
+    void collectionBesideNeighbour(double slowdown, long slowMillis, long calmMillis, long newLeaders) {
         start(12, 50);
         long before = generations().stream().reduce(0L, Long::sum);
         cluster.all().forEach(node -> node.reportSlowdown(slowdown));
-        cluster.run(500);
+        cluster.run(slowMillis);
         if (calmMillis > 0) {
             cluster.all().forEach(node -> node.reportSlowdown(1));
             cluster.run(calmMillis);
@@ -148,12 +148,12 @@ class FailureDetectorTest {
     }
 
     @ParameterizedTest(name = "slowed down {0} times: within {1} ms")
-    @CsvSource({"3, 0", "1000, 2400"})
-    @DisplayName("waits for cores delay the failover of a frozen leader by six election timeouts at most")
+    @CsvSource({"3, 0", "1000, 2000"})
+    @DisplayName("waits for cores delay the failover of a frozen leader by two seconds at most")
     void frozenBesideNeighbour(double slowdown, long delayMillis) {
         start(1, 50);
         cluster.all().forEach(node -> node.reportSlowdown(slowdown));
-        cluster.run(500);
+        cluster.run(900);
 
         leader.freeze(9_000);
 
