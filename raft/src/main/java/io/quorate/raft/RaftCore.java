@@ -264,6 +264,14 @@ public final class RaftCore {
         core.campaignOnlyWithEntryOf(term);
     }
 
+    /**
+     * Lets this member vote only for a log that has an entry of this term or a later one. This is for a member that has
+     * given up entries which it had acknowledged: its own log no longer shows that a candidate lacks them.
+     */
+    public void voteOnlyForEntryOf(long term) {
+        core.voting().requireTerm(term);
+    }
+
     /** Whether the log lacks the entry that {@link #campaignOnlyWithEntryOf} has asked for. */
     public boolean awaitsEntry() {
         return core.awaitsEntry();

@@ -19,11 +19,18 @@ final class Voting {
      */
     private int ticksSinceAnyLeader;
 
+    /** See {@link RaftCore#voteOnlyForEntryOf}. */
+    private long leastLastTerm;
+
     Voting(MemberCore core) {
         this.core = core;
         // This member may have heard a leader just before it was restarted. Only in a new group there surely was none.
         boolean fresh = core.term() == 0 && core.log().last().equals(EntryId.NONE);
         this.ticksSinceAnyLeader = fresh ? core.config().electionTimeoutTicks() : 0;
+    }
+
+    void requireTerm(long term) {
+        leastLastTerm = term;
     }
 
     void onTick() {
@@ -101,10 +108,14 @@ final class Voting {
     /** A log cannot have entries of a term that is still to come. Without this check, a damaged request could win. */
     private boolean isUpToDate(EntryId lastOfCandidate, long term) {
         return lastOfCandidate.term() <= term
+                && lastOfCandidate.term() >= leastLastTerm
                 && lastOfCandidate.isAtLeastAsUpToDateAs(core.log().last());
     }
 
-    private static String isNewer(EntryId own, EntryId other) {
+    private String isNewer(EntryId own, EntryId other) {
+        if (other.term() < leastLastTerm) {
+            return "log " + other + " may lack entries that this member has given up";
+        }
         return "log " + own + " is newer than " + other;
     }
 

@@ -17,13 +17,15 @@ import java.util.regex.Pattern;
 
 /**
  * Remembers the logs that are copied anew, because a restore or a recovery has gone on without their committed entries.
- * The replica stays the same member with an empty log. Two rules make that safe, also across a crash:
+ * The replica stays the same member with an empty log. Three rules make that safe, also across a crash:
  *
  * <ul>
  *   <li>The new log begins in a later term than the old one ended in. So the member votes in no term twice, and no
  *       leader remembers its acknowledgements.
  *   <li>The member does not campaign until its log has reached the break. Before that, the log may name voters that the
  *       group has long replaced, or this member as the only one.
+ *   <li>The member votes only for a log that has reached the break. An older copy may lack records that this member has
+ *       acknowledged, and its empty log could not tell.
  * </ul>
  *
  * <p>Each such log has an empty file in the directory {@code contradicted}:
@@ -81,9 +83,12 @@ public final class ContradictedLogs {
         return marks.containsKey(groupId);
     }
 
-    /** Keeps the core of a log that is copied anew from campaigning too early. Does not block. */
+    /** Keeps the core of a log that is copied anew from campaigning or voting too early. Does not block. */
     RaftCore restrain(long groupId, RaftCore core) {
-        find(groupId).ifPresent(mark -> core.campaignOnlyWithEntryOf(Breaks.firstNotBefore(mark.term())));
+        find(groupId).map(mark -> Breaks.firstNotBefore(mark.term())).ifPresent(term -> {
+            core.campaignOnlyWithEntryOf(term);
+            core.voteOnlyForEntryOf(term);
+        });
         return core;
     }
 

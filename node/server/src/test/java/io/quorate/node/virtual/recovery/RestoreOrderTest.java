@@ -170,6 +170,50 @@ class RestoreOrderTest {
     }
 
     @Test
+    @DisplayName("does not help the oldest copy to win, once it has set its log aside")
+    void votesAfterSettingAside() {
+        cluster.topic("t");
+        backUp(1);
+        cluster.node(1).kill();
+        append("promised", 3);
+        cluster.run(1_000);
+        backups.add(cluster.node(2).snapshot());
+        appendSegment();
+        cluster.run(1_000);
+        backups.add(newest.snapshot());
+        cluster.running().forEach(VirtualNode::kill);
+        for (VirtualNode node : cluster.all()) {
+            node.restore(backups.get(node.id().value() - 1));
+            node.adopt();
+        }
+        // Node 2 is elected by node 1, which gets none of its entries.
+        cluster.network().dropTo((to, message) -> to.value() == 1 && isOfPartition(message, AppendRequest.class));
+        cluster.node(1).start();
+        cluster.node(2).start();
+        cluster.await(
+                "node 2 to lead",
+                () -> cluster.node(2).api().openAppend(T0, OptionalLong.empty()) instanceof Result.Ok);
+        newest.start();
+        cluster.await(
+                "the log to be set aside", () -> !newest.disk().list(SET_ASIDE).isEmpty());
+
+        cluster.network().drop((from, message) -> from.value() == 2 && isOfPartition(message, Message.class));
+        cluster.network().dropTo((to, message) -> false);
+        cluster.run(8_000);
+        cluster.network().drop((from, message) -> false);
+
+        assertEquals(
+                3,
+                read(cluster.lastingLeader(T0), ReadConsistency.LEADER)
+                        .batches()
+                        .size());
+    }
+
+    private static boolean isOfPartition(PeerMessage message, Class<? extends Message> kind) {
+        return message instanceof PeerMessage.ForGroup sent && sent.groupId() == 1 && kind.isInstance(sent.message());
+    }
+
+    @Test
     @DisplayName("warns if the leader's snapshot replaces it")
     void replacedBySnapshot() {
         arrange(Way.SNAPSHOT);
