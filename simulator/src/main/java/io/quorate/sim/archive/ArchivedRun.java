@@ -230,7 +230,10 @@ public final class ArchivedRun implements Workload.Addition {
                 .toList();
     }
 
-    /** If compaction begins just after a join, the archive copies the join's parts, and the bases go on reading the originals. */
+    /**
+     * If compaction begins just after a join, the bases go on reading the join's parts until their first sweep. The archive
+     * has copies of the parts by then, or has kept the joined pack because it reaches further than the bases.
+     */
     private boolean isHeldOriginal(GroupOracle group, String key) {
         return clients.checker().replicas(group.groupId()).stream()
                 .flatMap(member -> group.bases().manifestOf(member).packsAfter(group.lowWatermark()).stream())
@@ -239,7 +242,24 @@ public final class ArchivedRun implements Workload.Addition {
                                 || key.endsWith("/" + at.name(Manifest.SNAPSHOT_SUFFIX)))
                         .isPresent())
                 .anyMatch(held -> checker.newestManifest(group.groupId()).base().packs().stream()
-                        .anyMatch(copy -> copy.name().equals(held.name())));
+                        .anyMatch(copy ->
+                                copy.name().equals(held.name()) || (isJoinOf(copy, held) && isCompacted(group))));
+    }
+
+    private static boolean isJoinOf(Pack joined, Pack part) {
+        return joined.isVerbatim()
+                && joined.records() > part.records()
+                && joined.baseOffset() <= part.baseOffset()
+                && part.nextOffset() <= joined.nextOffset();
+    }
+
+    private boolean isCompacted(GroupOracle group) {
+        return nodes.stream()
+                .filter(SimulatedNode::isInService)
+                .flatMap(node -> node.api().stream())
+                .flatMap(api -> api.topics().stream())
+                .anyMatch(topic -> topic.settings().isCompacted()
+                        && topic.partitions().stream().anyMatch(partition -> partition.groupId() == group.groupId()));
     }
 
     /** Tiering gives a base also to a topic that is not compacted. */
