@@ -11,6 +11,7 @@ import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.scenario.Trait;
+import io.quorate.sim.time.NodeClock;
 import io.quorate.sim.workload.Clients;
 import io.quorate.v1.ArchiveDamage;
 import io.quorate.v1.ArchiveHarm;
@@ -43,6 +44,11 @@ final class BucketRot {
 
     /** Since when a restore has failed while the status was silent; -1 while there are other faults. */
     private long silentSinceMillis = -1;
+
+    /** How far the cluster's time was ahead of the true time at the last look. */
+    private long aheadMillis = Long.MIN_VALUE / 2;
+
+    private boolean hasTimeFallenBack;
 
     private Optional<String> unrestorable = Optional.of("no restore was tried");
 
@@ -113,15 +119,19 @@ final class BucketRot {
                 bucket.spoil(keys.get(prng.nextInt(keys.size())));
             }
         }
-        List<ArchiveDamage> named = nodes.stream()
+        List<ClusterView> views = nodes.stream()
                 .filter(SimulatedNode::isInService)
                 .flatMap(node -> node.api().map(api -> api.view()).stream())
+                .toList();
+        watchTime(views);
+        List<ArchiveDamage> named = views.stream()
                 .flatMap(view -> view.ofServices().getArchive().getDamageList().stream()
                         .filter(fault -> !isOfExpiredFolder(fault, view)))
                 .toList();
         damage.check(
                 named,
-                nodes.stream().allMatch(node -> node.clock().isRight()),
+                !hasTimeFallenBack
+                        && nodes.stream().allMatch(node -> node.clock().isRight()),
                 silentSinceMillis >= 0,
                 clients.time().nowMillis());
         if (bucket.hasRotted() && silentSinceMillis >= 0 && unrestorable.isPresent()) {
@@ -137,6 +147,23 @@ final class BucketRot {
                     "the status names no damage, but %s",
                     unrestorable.orElse(""));
         }
+    }
+
+    /**
+     * Fast clocks carry the cluster's time ahead, and a restart of all nodes takes that back. Expiry has a margin of two
+     * intervals. Beyond it, times count as kept again whose objects are gone, and the status is right to say so.
+     */
+    private void watchTime(List<ClusterView> views) {
+        views.stream()
+                .flatMap(view -> view.clock().stream())
+                .mapToLong(ClusterView.ClockView::nowMillis)
+                .max()
+                .ifPresent(latest -> {
+                    long ahead =
+                            latest - NodeClock.START_MILLIS - clients.time().nowMillis();
+                    hasTimeFallenBack |= aheadMillis - ahead > 2L * bucket.intervalMillis();
+                    aheadMillis = ahead;
+                });
     }
 
     /** A node that is cut off may lead a deleted partition until its folder has expired. It then rightly misses those objects. */

@@ -227,6 +227,10 @@ public final class SimulatedBucket {
         return watcher.newObserver();
     }
 
+    public int intervalMillis() {
+        return intervalMillis;
+    }
+
     /** Gives a process the archive, before it starts. */
     void connect(int node, NodeRuntime runtime, NodeThreads threads, Consumer<Throwable> onThrown) {
         runtime.archiveInto(new ArchiveSetup(
