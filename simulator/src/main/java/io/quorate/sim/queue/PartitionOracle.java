@@ -37,7 +37,16 @@ import org.jspecify.annotations.Nullable;
 final class PartitionOracle {
     private static final int LOSES_ONE_IN = 7;
 
-    private record Link(LogEntry entry, EntryId previous) {}
+    /** It holds its predecessor, not the id of it, since a substitute on another branch may take that id. */
+    private static final class Link {
+        final LogEntry entry;
+        final @Nullable Link previous;
+
+        Link(LogEntry entry, @Nullable Link previous) {
+            this.entry = entry;
+            this.previous = previous;
+        }
+    }
 
     final QueueWorld world;
     final QueueChecker checker;
@@ -114,7 +123,7 @@ final class PartitionOracle {
     /** A substitute for the lost end of a log may have the id of a known entry, and more offsets. It then begins a branch. */
     boolean knows(LogEntry entry) {
         Link known = links.get(entry.id());
-        return known != null && known.entry().nextOffset() == entry.nextOffset();
+        return known != null && known.entry.nextOffset() == entry.nextOffset();
     }
 
     void onWritten(LogEntry entry) {
@@ -126,7 +135,7 @@ final class PartitionOracle {
         if (knows(entry)) {
             return false;
         }
-        links.put(entry.id(), new Link(entry, previous));
+        links.put(entry.id(), new Link(entry, links.get(previous)));
         if (branch != null) {
             if (!previous.equals(head)) {
                 replayTo(previous, name());
@@ -139,8 +148,8 @@ final class PartitionOracle {
 
     private void replayTo(EntryId last, TopicPartition name) {
         Deque<LogEntry> entries = new ArrayDeque<>();
-        for (Link link = links.get(last); link != null; link = links.get(link.previous())) {
-            entries.addFirst(link.entry());
+        for (Link link = links.get(last); link != null; link = link.previous) {
+            entries.addFirst(link.entry);
         }
         branch = new Branch(name);
         isReplaying = true;
