@@ -95,17 +95,21 @@ public final class QueueClients {
     public void step() {
         // An operator or a break may have removed the topic.
         if (hasLetters && prng.nextInt(areDefined() ? 30 : 1) == 0) {
-            TopicSettings settings = TopicSettings.DEFAULT.with(TopicSetting.TAKES_DEAD_LETTERS, true);
-            world.<TopicView>ask(
-                    world.anyNode(prng),
-                    Actions.createTopic(LETTERS),
-                    (door, grant, done) -> grant.node().createTopic(LETTERS, 1, letterReplicas, settings, done),
-                    result -> {});
+            createLetters(world.anyNode(prng));
         }
         owners.forEach(QueueOwner::step);
         workers.stream()
                 .filter(worker -> worker.queue.isDefined())
                 .forEach(worker -> worker.workUntil(world.nowMillis() + STEP_MILLIS));
+    }
+
+    private void createLetters(Machine node) {
+        TopicSettings settings = TopicSettings.DEFAULT.with(TopicSetting.TAKES_DEAD_LETTERS, true);
+        world.<TopicView>ask(
+                node,
+                Actions.createTopic(LETTERS),
+                (door, grant, done) -> grant.node().createTopic(LETTERS, 1, letterReplicas, settings, done),
+                result -> {});
     }
 
     /** As {@link #step}, but only for a quarter of the time, so that a long run costs little more than without queues. */
@@ -149,6 +153,10 @@ public final class QueueClients {
                 backlog = owners.stream().mapToLong(QueueOwner::backlog).sum();
                 Violation.require(
                         backlog < before, Invariant.DUE_JOBS_FLOW, "the faults have ended, but %s", unfinished());
+            }
+            if (hasLetters && millis == FINISHED_WITHIN_MILLIS / 2) {
+                // Only the registry's leader creates a topic, and the steps may have missed it by chance.
+                world.nodes().forEach(this::createLetters);
             }
             step();
             pass.accept(STEP_MILLIS);
