@@ -23,6 +23,7 @@ public final class TrueTime {
     private final VirtualTime time;
     private final List<SimulatedNode> nodes;
     private final SimulationOptions options;
+    private boolean wereMostWrong;
 
     public TrueTime(VirtualTime time, List<SimulatedNode> nodes, SimulationOptions options) {
         this.time = time;
@@ -30,10 +31,16 @@ public final class TrueTime {
         this.options = options;
     }
 
-    /** Whether a majority of the clocks has always been right. */
+    /** Whether a majority of the clocks has always been right, also before spare machines joined. */
     public boolean areMostClocksRight() {
-        long right = nodes.stream().filter(node -> node.clock().isRight()).count();
-        return right > nodes.size() / 2;
+        wereMostWrong |= !areMostRight(nodes)
+                || !areMostRight(
+                        nodes.stream().filter(SimulatedNode::isInService).toList());
+        return !wereMostWrong;
+    }
+
+    private static boolean areMostRight(List<SimulatedNode> some) {
+        return some.stream().filter(node -> node.clock().isRight()).count() > some.size() / 2;
     }
 
     /** When a record was made, in ms since 1970. Writers give it the virtual time as its timestamp. */
