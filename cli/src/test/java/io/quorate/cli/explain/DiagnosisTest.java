@@ -285,7 +285,8 @@ class DiagnosisTest {
                         List.of(Cause.FOLLOWER_LAGS),
                         List.of(
                                 "node 3 is 60 entries (about 60 MiB) behind the leader, and has been behind for 45 s",
-                                "accepts them too slowly",
+                                "it is receiving the missing entries",
+                                "if the lag does not shrink, look at disk",
                                 "the leader's log ends at index 100, committed up to 100",
                                 "node 3 has index 40, heard of 20 ms ago")),
                 new Case(

@@ -160,7 +160,7 @@ final class LeaderDiagnosis {
                         "node " + node + lag + TimeSpan.age(follower.getLaggingMs()) + ": "
                                 + whyLagging(node, follower),
                         progress(leader),
-                        nextForLag(node));
+                        nextForLag(node, follower));
             }
         }
     }
@@ -205,11 +205,11 @@ final class LeaderDiagnosis {
             return "it needs entries that are in no log any more, and is receiving a snapshot";
         }
         return follower.getReplicating()
-                ? "it is receiving the missing entries, but accepts them too slowly"
+                ? "it is receiving the missing entries"
                 : "the leader is still searching for the point where their logs differ";
     }
 
-    private String nextForLag(int node) {
+    private String nextForLag(int node, FollowerProgress follower) {
         if (group.failures().containsKey(node)
                 || group.quarantined().containsKey(node)
                 || evidence.cluster().cureIfShutOut(node).isPresent()) {
@@ -220,7 +220,8 @@ final class LeaderDiagnosis {
             case DOWN -> "start node " + node + ReplicaDiagnosis.MAY_CATCH_UP;
             case CUT_OFF -> "check the network of node " + node + ReplicaDiagnosis.MAY_CATCH_UP;
             case UP, SILENT ->
-                "look at disk, processor and network of node " + node
+                (follower.getReplicating() ? "if the lag does not shrink, " : "")
+                        + "look at disk, processor and network of node " + node
                         + (group.commitsNothing() ? "" : "; appends need it only if another replica is lost");
         };
     }
