@@ -26,6 +26,7 @@ import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.hosting.ContradictedLogs;
 import io.quorate.node.replication.hosting.LogTenure;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.LogEntry;
@@ -55,6 +56,7 @@ final class Survey {
     private final Journal journal;
     private final KnownPeers known;
     private final Map<Long, Long> committed;
+    private final ContradictedLogs contradicted;
     private final StoredLife life;
     private final Map<Long, PlannedGroup> restarted = new TreeMap<>();
     private final SurvivorReport.Builder report = SurvivorReport.newBuilder();
@@ -65,6 +67,7 @@ final class Survey {
         journal = node.readJournal();
         known = node.peers().read().orElse(KnownPeers.EMPTY);
         committed = node.committed().read();
+        contradicted = new ContradictedLogs(node.disk(), node.root());
         life = node.life().read();
         life.getRestartedList().forEach(group -> restarted.put(group.getGroupId(), group));
     }
@@ -75,8 +78,8 @@ final class Survey {
     }
 
     /**
-     * @param isAsInEarlierReleases if so, a log whose damage shows as it is opened has its first offset as the next one.
-     *     A plan from the reports of those releases rests on that number
+     * @param isAsInEarlierReleases if so, a log whose damage shows as it is opened has its first offset as the next one,
+     *     and a log that is copied anew has its tenure. A plan from the reports of those releases rests on these numbers
      */
     static SurvivorReport of(StoppedNode node, boolean isAsInEarlierReleases) {
         try {
@@ -262,8 +265,12 @@ final class Survey {
             return unusable(fault);
         }
         LogTenure tenure = addContents(groupId, group, log);
-        // A plan has made this node the only voter. That does not show that the log has all committed entries.
-        if (unserved.isEmpty()) {
+        // A tenure vouches for all that the member has acknowledged. That fails if a plan has made this node the only
+        // voter, or
+        // if the log is being copied anew.
+        boolean isCopiedAnew = !isAsInEarlierReleases
+                && contradicted.awaitsBreak(groupId, store.recovered().terms().last());
+        if (unserved.isEmpty() && !isCopiedAnew) {
             (groupId == REGISTRY ? known.admission() : tenure.current()).ifPresent(log::setTenure);
         }
         return log;

@@ -49,7 +49,7 @@ public final class ContradictedLogs {
     private final Map<Long, Mark> marks = Collections.synchronizedMap(new TreeMap<>());
 
     /** @throws StorageException if the disk fails */
-    ContradictedLogs(Disk disk, Path dataDirectory) {
+    public ContradictedLogs(Disk disk, Path dataDirectory) {
         this.disk = disk;
         this.directory = dataDirectory.resolve(DIRECTORY);
         try {
@@ -83,6 +83,13 @@ public final class ContradictedLogs {
         return marks.containsKey(groupId);
     }
 
+    /** Whether the group's log, which ends in this entry, may lack entries that its member has acknowledged. Does not block. */
+    public boolean awaitsBreak(long groupId, EntryId last) {
+        return find(groupId)
+                .filter(mark -> last.term() < Breaks.firstNotBefore(mark.term()))
+                .isPresent();
+    }
+
     /** Keeps the core of a log that is copied anew from campaigning or voting too early. Does not block. */
     RaftCore restrain(long groupId, RaftCore core) {
         find(groupId).map(mark -> Breaks.firstNotBefore(mark.term())).ifPresent(term -> {
@@ -102,9 +109,7 @@ public final class ContradictedLogs {
 
     /** Forgets a log that has reached the break. */
     void onOpened(long groupId, EntryId last) {
-        if (find(groupId)
-                .filter(mark -> last.term() >= Breaks.firstNotBefore(mark.term()))
-                .isPresent()) {
+        if (!awaitsBreak(groupId, last)) {
             forget(groupId);
         }
     }

@@ -8,7 +8,9 @@ import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.seam.Transport;
 import io.quorate.raft.Envelope;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.InstallSnapshot;
+import io.quorate.raft.message.Message;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -87,17 +89,23 @@ final class PeerOutbox {
             Held next = held.poll();
             boolean isDurable = next.sequence() <= sequence;
             List<Envelope> rest = next.envelopes().stream()
-                    .filter(envelope -> !isDurable || envelope.message().vouchesForEntries())
+                    .filter(envelope -> !isDurable || awaitsEntries(envelope))
                     .toList();
             if (isDurable) {
                 send(next.envelopes().stream()
-                        .filter(envelope -> !envelope.message().vouchesForEntries())
+                        .filter(envelope -> !awaitsEntries(envelope))
                         .toList());
             }
             if (!rest.isEmpty()) {
                 held.add(new Held(next.sequence(), rest));
             }
         }
+    }
+
+    /** A leader's entries and snapshots are held only for its own first entry, see {@link PersistQueue}. */
+    private static boolean awaitsEntries(Envelope envelope) {
+        Message message = envelope.message();
+        return message.vouchesForEntries() || message instanceof AppendRequest || message instanceof InstallSnapshot;
     }
 
     /** Drops all held messages. */

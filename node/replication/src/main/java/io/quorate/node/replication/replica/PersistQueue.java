@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.replica;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.disk.GroupCommit;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -46,12 +47,28 @@ final class PersistQueue {
         if (!outputs.persist().isEmpty()) {
             observer.onPersist(groupId, outputs.persist());
         }
-        outbox.send(outputs.sendNow());
+        if (leadsBeforeDurableBreak()) {
+            outbox.sendAfter(outputs.persist().sequence(), outputs.sendNow());
+        } else {
+            outbox.send(outputs.sendNow());
+        }
         if (!outputs.persist().isEmpty()) {
             add(outputs.persist());
             space.handedOver(outputs.persist().sizeBytes());
         }
         outbox.sendAfter(outputs.persist().sequence(), outputs.sendAfterPersist());
+    }
+
+    /**
+     * The first leader after a restore may make its followers set their logs aside. They then vote only for a log that has reached
+     * the break, so the leader's log must do so first.
+     */
+    private boolean leadsBeforeDurableBreak() {
+        long durable = core.durableIndex();
+        return durable > 0
+                && durable < core.leadershipStartIndex()
+                && core.terms().knows(durable)
+                && Breaks.lieBetween(core.terms().termAt(durable), core.term());
     }
 
     /** Sends only the messages that need no write. For the last outputs of a core whose log is damaged. */

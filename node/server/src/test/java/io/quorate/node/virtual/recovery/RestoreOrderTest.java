@@ -23,8 +23,10 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.diagnosis.EventText;
+import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.report.EventCodec;
 import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.virtual.CompactedTopic;
 import io.quorate.node.virtual.StoredFrame;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
@@ -34,6 +36,8 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Message;
+import io.quorate.raft.message.PreVoteRequest;
+import io.quorate.raft.message.VoteResponse;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -93,11 +97,7 @@ class RestoreOrderTest {
         backUp(2);
         beforeLastCopy.run();
         backUp(3);
-        cluster.all().forEach(VirtualNode::kill);
-        for (VirtualNode node : cluster.all()) {
-            node.restore(backups.get(node.id().value() - 1));
-            node.adopt();
-        }
+        restoreAll();
         cluster.node(1).start();
         cluster.node(2).start();
         cluster.await("the older copies to serve", () -> cluster.node(1).api().isReady());
@@ -169,9 +169,8 @@ class RestoreOrderTest {
         assertWarnsOf(CUT);
     }
 
-    @Test
-    @DisplayName("does not help the oldest copy to win, once it has set its log aside")
-    void votesAfterSettingAside() {
+    /** Node 2 leads with three records. Node 1 lacks them, and node 3 has set them aside. */
+    private void setAsideBesideOldestCopy() {
         cluster.topic("t");
         backUp(1);
         cluster.node(1).kill();
@@ -181,11 +180,7 @@ class RestoreOrderTest {
         appendSegment();
         cluster.run(1_000);
         backups.add(newest.snapshot());
-        cluster.running().forEach(VirtualNode::kill);
-        for (VirtualNode node : cluster.all()) {
-            node.restore(backups.get(node.id().value() - 1));
-            node.adopt();
-        }
+        restoreAll();
         // Node 2 is elected by node 1, which gets none of its entries.
         cluster.network().dropTo((to, message) -> to.value() == 1 && isOfPartition(message, AppendRequest.class));
         cluster.node(1).start();
@@ -200,13 +195,78 @@ class RestoreOrderTest {
         cluster.network().drop((from, message) -> from.value() == 2 && isOfPartition(message, Message.class));
         cluster.network().dropTo((to, message) -> false);
         cluster.run(8_000);
+    }
+
+    private void restoreAll() {
+        cluster.running().forEach(VirtualNode::kill);
+        for (VirtualNode node : cluster.all()) {
+            node.restore(backups.get(node.id().value() - 1));
+            node.adopt();
+        }
+    }
+
+    private int servedBatches() {
+        return read(cluster.leader(T0), ReadConsistency.LEADER).batches().size();
+    }
+
+    @Test
+    @DisplayName("does not help the oldest copy to win, once it has set its log aside")
+    void votesAfterSettingAside() {
+        setAsideBesideOldestCopy();
+
         cluster.network().drop((from, message) -> false);
 
-        assertEquals(
-                3,
-                read(cluster.lastingLeader(T0), ReadConsistency.LEADER)
-                        .batches()
-                        .size());
+        assertEquals(3, servedBatches());
+    }
+
+    @Test
+    @DisplayName("gives a recovery the log that it has set aside, if the leader is lost before it has copied anew")
+    void recoversAfterSettingAside() {
+        setAsideBesideOldestCopy();
+        VirtualRecovery operator = new VirtualRecovery(cluster);
+        operator.stopAll();
+        cluster.network().drop((from, message) -> false);
+
+        Plan plan = operator.planFrom(1, 3);
+        operator.recover(plan, 1, 3);
+
+        assertEquals(11, servedBatches());
+        assertTrue(plan.describe().toString().contains("t/0: may lack records"), plan.describe()::toString);
+    }
+
+    @Test
+    @DisplayName(
+            "is elected again after a crash in its first moment, although its snapshot sets both older copies aside")
+    void crashesBeforeFirstEntry() {
+        CompactedTopic table = new CompactedTopic(cluster, CompactedTopic.EAGER);
+        table.overwrite(3, 3);
+        table.awaitCompacted();
+        backups.add(cluster.node(1).snapshot());
+        backups.add(cluster.node(2).snapshot());
+        for (int round = 0; round < 3; round++) {
+            table.overwrite(3, 3);
+            table.awaitCompacted();
+        }
+        backups.add(newest.snapshot());
+        restoreAll();
+        cluster.network().drop((from, message) -> from.value() != 3 && isOfPartition(message, PreVoteRequest.class));
+        AtomicBoolean isElected = new AtomicBoolean();
+        cluster.network().dropTo((to, message) -> {
+            if (to.value() == 3 && isOfPartition(message, VoteResponse.class) && !isElected.getAndSet(true)) {
+                newest.hangDisk();
+            }
+            return false;
+        });
+        cluster.all().forEach(VirtualNode::start);
+        cluster.await("node 3 to be elected", isElected::get);
+        cluster.run(300);
+
+        newest.crash();
+        newest.start();
+
+        table.put("after", "the crash");
+        table.awaitCompacted();
+        table.assertEqualTables();
     }
 
     private static boolean isOfPartition(PeerMessage message, Class<? extends Message> kind) {
