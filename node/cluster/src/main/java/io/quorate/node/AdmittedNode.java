@@ -196,9 +196,10 @@ final class AdmittedNode {
      */
     void giveUpRegistry(Runnable onClosed) {
         long term = metadata.replica().core().term();
+        long otherTerm = metadata.replica().contradictingTerm();
         retire(() -> {
             try {
-                storage.directories.contradicted().add(GroupName.METADATA.groupId(), term);
+                storage.directories.contradicted().add(GroupName.METADATA.groupId(), term, otherTerm);
             } catch (StorageException fault) {
                 LOG.warn("cannot set the registry's log aside, will try again: {}", fault.getMessage());
             }

@@ -3,14 +3,19 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
+import io.quorate.logstore.io.DiskFile;
+import io.quorate.logstore.io.DurableFile;
 import io.quorate.node.api.Breaks;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryId;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,21 +33,32 @@ import java.util.regex.Pattern;
  *       acknowledged, and its empty log could not tell.
  * </ul>
  *
- * <p>Each such log has an empty file in the directory {@code contradicted}:
+ * <p>Each such log has a file in the directory {@code contradicted}:
  *
  * <pre>
  *   GROUP-TERM.old   the old log is still to be set aside
  *   GROUP-TERM.new   the new log exists, and has that term
  * </pre>
  *
+ * <p>The file is empty, unless a repair has found the other history before the latest break. It then has that history's term in
+ * decimal digits. Logs from that earlier break on get the member's vote, because there may be no leader without it.
+ *
  * <p>Changes block; one call at a time for each group.
  */
 public final class ContradictedLogs {
     private static final String DIRECTORY = "contradicted";
+    private static final int TERM_DIGITS_MAX = 18;
     private static final Pattern NAME = Pattern.compile("([0-9]{1,18})-([0-9]{1,18})\\.(old|new)");
 
-    /** @param term the term in which the new log begins */
-    record Mark(long term, boolean isReplaced) {}
+    /**
+     * @param term the term in which the new log begins
+     * @param otherTerm a term of the history that has gone on without the old log
+     */
+    record Mark(long term, long otherTerm, boolean isReplaced) {
+        ByteBuffer contents() {
+            return StandardCharsets.US_ASCII.encode(otherTerm == term ? "" : Long.toString(otherTerm));
+        }
+    }
 
     private final Disk disk;
     private final Path directory;
@@ -56,11 +72,11 @@ public final class ContradictedLogs {
             for (String name : disk.list(directory)) {
                 Matcher parts = NAME.matcher(name);
                 if (parts.matches()) {
+                    long term = Long.parseLong(parts.group(2));
+                    long otherTerm = readTerm(directory.resolve(name)).orElse(term);
                     marks.put(
                             Long.parseLong(parts.group(1)),
-                            new Mark(
-                                    Long.parseLong(parts.group(2)),
-                                    parts.group(3).equals("new")));
+                            new Mark(term, otherTerm, parts.group(3).equals("new")));
                 }
             }
         } catch (IOException e) {
@@ -68,14 +84,25 @@ public final class ContradictedLogs {
         }
     }
 
+    private OptionalLong readTerm(Path path) throws IOException {
+        ByteBuffer digits = ByteBuffer.allocate(TERM_DIGITS_MAX);
+        try (DiskFile file = disk.open(path)) {
+            file.read(digits, 0);
+        }
+        String text = StandardCharsets.US_ASCII.decode(digits.flip()).toString();
+        return text.matches("[0-9]+") ? OptionalLong.of(Long.parseLong(text)) : OptionalLong.empty();
+    }
+
     /**
      * Durably decides that a closed log is set aside when it is opened next.
      *
      * @param term the last term of its replica
+     * @param otherTerm the term in which its replica has met the other history; 0 if that is not known
      * @throws StorageException if the disk fails or is full
      */
-    public void add(long groupId, long term) {
-        put(groupId, new Mark(term + 1, false));
+    public void add(long groupId, long term, long otherTerm) {
+        boolean isOfEarlierBreak = otherTerm > 0 && Breaks.lieBetween(otherTerm, term);
+        put(groupId, new Mark(term + 1, isOfEarlierBreak ? otherTerm : term + 1, false));
     }
 
     /** Whether the group's log is copied anew. Does not block. */
@@ -92,9 +119,9 @@ public final class ContradictedLogs {
 
     /** Keeps the core of a log that is copied anew from campaigning or voting too early. Does not block. */
     RaftCore restrain(long groupId, RaftCore core) {
-        find(groupId).map(mark -> Breaks.firstNotBefore(mark.term())).ifPresent(term -> {
-            core.campaignOnlyWithEntryOf(term);
-            core.voteOnlyForEntryOf(term);
+        find(groupId).ifPresent(mark -> {
+            core.campaignOnlyWithEntryOf(Breaks.firstNotBefore(mark.term()));
+            core.voteOnlyForEntryOf(Breaks.firstNotBefore(mark.otherTerm()));
         });
         return core;
     }
@@ -104,7 +131,7 @@ public final class ContradictedLogs {
     }
 
     void onReplaced(long groupId, Mark mark) {
-        put(groupId, new Mark(mark.term(), true));
+        put(groupId, new Mark(mark.term(), mark.otherTerm(), true));
     }
 
     /** Forgets a log that has reached the break. */
@@ -132,10 +159,18 @@ public final class ContradictedLogs {
         Optional<Mark> before = find(groupId);
         try {
             if (before.isPresent()) {
+                if (!before.get().contents().equals(mark.contents())) {
+                    DurableFile.replace(disk, path(groupId, before.get()), mark.contents());
+                }
                 disk.rename(path(groupId, before.get()), path);
             } else {
                 disk.createDirectories(directory);
-                disk.create(path).close();
+                if (mark.contents().hasRemaining()) {
+                    DurableFile.replace(disk, path, mark.contents());
+                } else {
+                    // A full disk may still have room for an empty file.
+                    disk.create(path).close();
+                }
             }
             marks.put(groupId, mark);
             disk.forceDirectory(directory);

@@ -191,13 +191,14 @@ public final class LocalReplicas {
         }
         slot.replica().filter(hosted -> hosted.replica().hasFailed()).ifPresent(hosted -> {
             long term = hosted.replica().core().term();
+            long otherTerm = hosted.replica().contradictingTerm();
             slot.state = new HostingState.Opening("");
             openingOrClosing++;
             hosted.stop(
                     PartitionRefusals.opening(slot.wanted.name()),
                     () -> load(slot, () -> {
                         context.givenUp().saveBeforeCut(groupId);
-                        directories.contradicted().add(groupId, term);
+                        directories.contradicted().add(groupId, term, otherTerm);
                     }));
         });
     }

@@ -88,6 +88,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     private final LeadershipNotifier notifier;
     private final ReplicaHealth health;
     private final BaseState baseState;
+    private long contradictingTerm;
     private final TailBudget.Account tail;
     private final UnflushedBudget.Account unflushed;
     private final boolean isRegistry;
@@ -239,6 +240,11 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
     /** The node's services, with a loop on which a bug fails only this replica. */
     public ReplicaContext context() {
         return context;
+    }
+
+    /** The term of the history that has contradicted this replica across a break; 0 if none has. */
+    public long contradictingTerm() {
+        return contradictingTerm;
     }
 
     /** For queries only. Inputs must go through this class, so that the core is drained. */
@@ -483,6 +489,7 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         } else if (event instanceof RaftEvent.HistoryContradicted contradicted) {
             Contradiction contradiction = new Contradiction(contradicted);
             if (contradiction.isAcrossBreak()) {
+                contradictingTerm = Math.max(contradictingTerm, contradicted.term());
                 context.givenUp().note(new Mark(name.groupId(), true));
             }
             health.onContradicted(contradiction);

@@ -765,10 +765,7 @@ class RestoreOrderTest {
         cluster.await("node 3 to serve its records", () -> hasApplied(newest, 11));
     }
 
-    @ParameterizedTest(name = "{0} records after the restore")
-    @ValueSource(ints = {1, 30})
-    @DisplayName("copies anew if its log is damaged too, and the repair finds the other history")
-    void damagedToo(int after) {
+    private void goOnWithoutDamagedCopy(int after) {
         cluster.topic("t");
         restoreOlderFirst(() -> {
             append("rots", 1);
@@ -781,6 +778,13 @@ class RestoreOrderTest {
                 segment, new String(disk.contents(segment), StandardCharsets.ISO_8859_1).indexOf("rots"), 1, 1));
         // Without its index, the segment is read at the start.
         disk.lose(Path.of("/data/groups/1/00000000000000000001.index"));
+    }
+
+    @ParameterizedTest(name = "{0} records after the restore")
+    @ValueSource(ints = {1, 30})
+    @DisplayName("copies anew if its log is damaged too, and the repair finds the other history")
+    void damagedToo(int after) {
+        goOnWithoutDamagedCopy(after);
 
         newest.start();
 
@@ -831,6 +835,33 @@ class RestoreOrderTest {
         assertTrue(view.failure().contains("another history"), view.failure());
         assertInstanceOf(Result.Refused.class, VirtualCluster.localTail(follower, T0));
         assertEquals(List.of(), follower.disk().list(SET_ASIDE));
+    }
+
+    @Test
+    @DisplayName(
+            "elects the copy whose answer to a repair has set its log aside, although both were restored once more")
+    void repairsAfterSecondRestore() {
+        goOnWithoutDamagedCopy(2);
+        appendSegment();
+        cluster.network()
+                .dropTo((to, message) -> to.value() == 3
+                        && (message instanceof PeerMessage.Repair || isOfPartition(message, Message.class)));
+        newest.start();
+        cluster.run(5_000);
+        cluster.running().forEach(VirtualNode::kill);
+        cluster.network().dropTo((to, message) -> false);
+        backups.clear();
+        cluster.all().forEach(node -> backups.add(node.backup()));
+        restoreAll();
+
+        cluster.node(2).start();
+        newest.start();
+        cluster.await(
+                "the log to be set aside", () -> newest.disk().list(SET_ASIDE).contains("group-1-1"));
+        newest.crash();
+        newest.start();
+
+        assertEquals(13, servedBatches());
     }
 
     @Test
