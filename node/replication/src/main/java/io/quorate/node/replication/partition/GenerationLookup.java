@@ -213,10 +213,8 @@ public final class GenerationLookup {
     }
 
     private long lastTrimmedIndex() {
-        // A replica with a base also deletes segments that no trim names.
-        long kept = log.baseFloor() == 0
-                ? log.keepFromIndex()
-                : Math.max(log.keepFromIndex(), replica.upkeep().firstReadableIndex());
+        // A replica with a base or with compaction also deletes segments that no trim names.
+        long kept = Math.max(log.keepFromIndex(), replica.upkeep().firstReadableIndex());
         return Math.max(replica.core().terms().before().index(), kept - 1);
     }
 }

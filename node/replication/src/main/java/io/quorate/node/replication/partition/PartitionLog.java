@@ -356,10 +356,10 @@ public class PartitionLog {
     /** A deletion that runs meanwhile ends before the start of the log. A later one waits for this read. */
     private Supplier<List<LogEntry>> startReading(Place from, int maxBytes) {
         LogStore store = replica.store();
-        // Entries before the first kept index hold no kept records, so they can be skipped. At the floor, the entry
-        // may be one without records in a segment that the base has replaced.
-        boolean isAtFloor = baseFloor() > 0 && from.offset() <= replica.keepFromOffset();
-        long known = from.index() == 0 || isAtFloor ? 0 : Math.max(from.index(), keepFromIndex());
+        // Entries before the first kept index hold no kept records, so they can be skipped. At the first kept offset,
+        // the entry may be one without records in a segment that a compacted replica has deleted without a trim.
+        boolean isAtStart = from.offset() <= replica.keepFromOffset();
+        long known = from.index() == 0 || isAtStart ? 0 : Math.max(from.index(), keepFromIndex());
         long last = Math.min(replica.appliedIndex(), replica.core().tailStart() - 1);
         return ParallelExecutor.ahead(replica.context().readExecutor(), () -> {
             long first = known == 0 ? store.indexOfOffset(from.offset()) : known;
