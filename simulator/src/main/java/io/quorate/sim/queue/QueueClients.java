@@ -154,14 +154,17 @@ public final class QueueClients {
                 Violation.require(
                         backlog < before, Invariant.DUE_JOBS_FLOW, "the faults have ended, but %s", unfinished());
             }
-            if (hasLetters && millis == FINISHED_WITHIN_MILLIS / 2) {
-                // Only the registry's leader creates a topic, and the steps may have missed it by chance.
-                world.nodes().forEach(this::createLetters);
+            if (millis == FINISHED_WITHIN_MILLIS / 2) {
+                // Only a leader creates a topic or serves a share session, and the clients may have missed it by
+                // chance.
+                workers.forEach(worker -> worker.takeNodesInTurn(true));
+                world.nodes().stream().filter(node -> hasLetters).forEach(this::createLetters);
             }
             step();
             pass.accept(STEP_MILLIS);
         }
         setCalm(false);
+        workers.forEach(worker -> worker.takeNodesInTurn(false));
     }
 
     /** Ends the checks, before the nodes go back to older disks without a break. */

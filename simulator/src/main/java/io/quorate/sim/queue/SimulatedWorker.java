@@ -34,6 +34,7 @@ abstract class SimulatedWorker {
     private long renewsUntilMillis;
     private long staysUntilMillis;
     private boolean isBusy;
+    private boolean takesNodesInTurn;
 
     SimulatedWorker(QueueWorld world, QueueOwner queue, Prng prng) {
         this.world = world;
@@ -76,9 +77,14 @@ abstract class SimulatedWorker {
         }
     }
 
+    void takeNodesInTurn(boolean inTurn) {
+        takesNodesInTurn = inTurn;
+    }
+
     private void reconnect() {
         hangUp();
-        node = world.anyNode(prng);
+        List<? extends Machine> nodes = world.nodes();
+        node = takesNodesInTurn ? nodes.get((nodes.indexOf(node) + 1) % nodes.size()) : world.anyNode(prng);
     }
 
     /** @param onAnswer returns whether to stay with the node. It also gets the answers that come too late */
