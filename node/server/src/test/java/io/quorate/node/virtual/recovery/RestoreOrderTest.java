@@ -169,12 +169,16 @@ class RestoreOrderTest {
         assertWarnsOf(CUT);
     }
 
-    /** Node 2 leads with three records. Node 1 lacks them, and node 3 has set them aside. */
-    private void setAsideBesideOldestCopy() {
+    /**
+     * Node 2 leads with three records. Node 1 lacks them, and node 3 has set them aside.
+     *
+     * @param copied how many of them the new log of node 3 gets
+     */
+    private void setAsideBesideOldestCopy(int copied) {
         cluster.topic("t");
         backUp(1);
         cluster.node(1).kill();
-        append("promised", 3);
+        append("x".repeat(50_000), 3);
         cluster.run(1_000);
         backups.add(cluster.node(2).snapshot());
         appendSegment();
@@ -182,7 +186,10 @@ class RestoreOrderTest {
         backups.add(newest.snapshot());
         restoreAll();
         // Node 2 is elected by node 1, which gets none of its entries.
-        cluster.network().dropTo((to, message) -> to.value() == 1 && isOfPartition(message, AppendRequest.class));
+        cluster.network()
+                .dropTo((to, message) -> isOfPartition(message, AppendRequest.class)
+                        && (to.value() == 1
+                                || (!newest.disk().list(SET_ASIDE).isEmpty() && goesBeyond(copied, message))));
         cluster.node(1).start();
         cluster.node(2).start();
         cluster.await(
@@ -191,10 +198,16 @@ class RestoreOrderTest {
         newest.start();
         cluster.await(
                 "the log to be set aside", () -> !newest.disk().list(SET_ASIDE).isEmpty());
+        cluster.run(1_000);
 
         cluster.network().drop((from, message) -> from.value() == 2 && isOfPartition(message, Message.class));
         cluster.network().dropTo((to, message) -> false);
         cluster.run(8_000);
+    }
+
+    private static boolean goesBeyond(long offset, PeerMessage message) {
+        return ((AppendRequest) ((PeerMessage.ForGroup) message).message())
+                .entries().stream().anyMatch(entry -> entry.nextOffset() > offset);
     }
 
     private void restoreAll() {
@@ -212,7 +225,7 @@ class RestoreOrderTest {
     @Test
     @DisplayName("does not help the oldest copy to win, once it has set its log aside")
     void votesAfterSettingAside() {
-        setAsideBesideOldestCopy();
+        setAsideBesideOldestCopy(0);
 
         cluster.network().drop((from, message) -> false);
 
@@ -222,7 +235,7 @@ class RestoreOrderTest {
     @Test
     @DisplayName("gives a recovery the log that it has set aside, if the leader is lost before it has copied anew")
     void recoversAfterSettingAside() {
-        setAsideBesideOldestCopy();
+        setAsideBesideOldestCopy(1);
         VirtualRecovery operator = new VirtualRecovery(cluster);
         operator.stopAll();
         cluster.network().drop((from, message) -> false);
