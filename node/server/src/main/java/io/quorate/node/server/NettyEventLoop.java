@@ -20,6 +20,7 @@ import io.quorate.node.protocol.rpc.NetworkThread;
 import io.quorate.node.protocol.rpc.SocketMemory;
 import io.quorate.node.seam.Clock;
 import io.quorate.node.seam.EventLoop;
+import io.quorate.node.server.surroundings.RunQueueDelay;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;

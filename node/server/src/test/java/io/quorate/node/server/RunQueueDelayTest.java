@@ -4,6 +4,7 @@ package io.quorate.node.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.node.server.surroundings.RunQueueDelay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

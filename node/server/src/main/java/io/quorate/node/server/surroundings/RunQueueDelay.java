@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.server;
+package io.quorate.node.server.surroundings;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads from Linux how long the calling thread has waited for a core. One thread only. */
-final class RunQueueDelay {
-    static final Path OF_THIS_THREAD = Path.of("/proc/thread-self/schedstat");
+public final class RunQueueDelay {
+    public static final Path OF_THIS_THREAD = Path.of("/proc/thread-self/schedstat");
 
     /** The nanoseconds on a core and those in a run queue, then the number of time slices. */
     private static final Pattern COUNTERS = Pattern.compile("(\\d{1,18}) (\\d{1,18}) \\d+\\s*");
@@ -21,12 +21,12 @@ final class RunQueueDelay {
     private long ranNanos;
     private long waitedNanos;
 
-    RunQueueDelay(Path file) {
+    public RunQueueDelay(Path file) {
         this.file = file;
     }
 
     /** Returns what {@link io.quorate.node.seam.EventLoop#slowdown} describes. */
-    double slowdown() {
+    public double slowdown() {
         Matcher counters;
         try {
             counters = COUNTERS.matcher(Files.readString(file));
