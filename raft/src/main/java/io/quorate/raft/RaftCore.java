@@ -24,7 +24,8 @@ import java.util.function.Predicate;
  * </ol>
  *
  * <p>Messages go through {@link MessageFilter} to the present role: {@link Follower}, {@link PreCandidate},
- * {@link Candidate} or {@link Leader}. {@link MemberCore} has what the roles share.
+ * {@link Candidate} or {@link Leader}. {@link MemberCore} has what the roles share. This class is long because it
+ * documents the whole contract with the driver in one place.
  *
  * <p>Not thread-safe. A bad message from a peer is dropped and reported as an event. An {@link InvariantViolation}
  * means that this member's own state, or a report of its driver, contradicts the protocol: do not use the member after

@@ -99,7 +99,7 @@ final class ReplicaDiagnosis {
                     Severity.WARNING,
                     "node " + node + " is up but has not opened its replica yet",
                     List.of(),
-                    "wait: it reads its logs first, which can take minutes on a slow volume");
+                    "wait: it may have to read its logs first, which can take minutes on a slow volume");
         }
         if (group.damagedBases().contains(node)) {
             findings.add(
