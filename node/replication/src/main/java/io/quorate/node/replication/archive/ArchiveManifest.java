@@ -52,6 +52,9 @@ public record ArchiveManifest(
     /** Stands for the beginning of a log. */
     public static final ArchiveManifest NONE = new ArchiveManifest(Manifest.NONE, Optional.empty(), 0, 0, 0, List.of());
 
+    /** The number of the step that writes the first manifest of a restored topic. It is above the numbers of all its packs. */
+    public static final long RESTORING_STEP = 1_000_000;
+
     private static final String MAGIC = "QRTAMAN\n";
     private static final String SNAPSHOT_MAGIC = "QRTASNP\n";
 
@@ -65,6 +68,11 @@ public record ArchiveManifest(
 
         long lastIndex() {
             return Location.ofName(0, name).orElseThrow().lastIndex();
+        }
+
+        /** A restored topic begins with a snapshot at index 1. Any other log with such a snapshot has its first entry too. */
+        boolean beginsRestoredTopic() {
+            return snapshotIndex() == 1 && StepName.ofFile(name).orElseThrow().number() == RESTORING_STEP;
         }
     }
 
@@ -163,9 +171,9 @@ public record ArchiveManifest(
         return whole.stream()
                 .filter(each -> each.madeMillis() < millis)
                 .reduce((older, newer) -> newer)
-                // A restored topic begins with a snapshot at index 1.
-                .or(() ->
-                        whole.stream().findFirst().filter(first -> wholeSinceMillis > 0 || first.snapshotIndex() == 1));
+                .or(() -> whole.stream()
+                        .findFirst()
+                        .filter(first -> wholeSinceMillis > 0 || first.beginsRestoredTopic()));
     }
 
     /** A time from which on a restore needs no entry up to this index. It cannot begin at an ancestor that the list lacks. */

@@ -4,10 +4,12 @@ package io.quorate.node.replication.archive;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.testing.MemoryBucket;
+import io.quorate.raft.log.EntryId;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +57,19 @@ class ArchiveManifestTest {
         }
 
         assertEquals(239_000, manifest.startFor(240_000).orElseThrow().madeMillis());
+    }
+
+    @ParameterizedTest(name = "step {0}: {1}")
+    @CsvSource({"88,false", "1000000,true"})
+    @DisplayName("with a snapshot at index 1 spares earlier times the first entry only if a restore has written it:")
+    void startsAtFirstEntry(long stepNumber, boolean startsAtManifest) {
+        StepName step = new StepName(1, stepNumber, 1);
+        ArchiveManifest first = ArchiveManifest.NONE
+                .withBase(Manifest.NONE.successor(step, new EntryId(1, 1)))
+                .withSnapshot(new Location(1, step, 0, 1), 0)
+                .after(ArchiveManifest.NONE, 2_000, false, 0, setup);
+
+        assertEquals(startsAtManifest, first.startFor(1_000).isPresent());
     }
 
     private static ArchiveManifest inGeneration(long generation) {

@@ -62,9 +62,6 @@ final class PartitionCopy {
     private static final long PACK_BYTES = 128 << 20;
     private static final int PIECE_BYTES = 4 << 20;
 
-    /** Above the numbers of all packs. */
-    private static final long LAST_STEP = 1_000_000;
-
     private final StoredRestore restore;
     private final StoredRestore.Cut cut;
     private final BucketShelf shelf;
@@ -117,7 +114,8 @@ final class PartitionCopy {
     }
 
     private static String manifestOf(StoredRestore restore, long groupId) {
-        return new Location(0, new StepName(restore.getTerm(), LAST_STEP, groupId), 1, 1).name(Manifest.SUFFIX);
+        return new Location(0, new StepName(restore.getTerm(), ArchiveManifest.RESTORING_STEP, groupId), 1, 1)
+                .name(Manifest.SUFFIX);
     }
 
     private void replay() {
@@ -344,7 +342,7 @@ final class PartitionCopy {
     }
 
     private void finish() {
-        StepName step = new StepName(first.term(), LAST_STEP, groupId);
+        StepName step = new StepName(first.term(), ArchiveManifest.RESTORING_STEP, groupId);
         Location at = new Location(shelf.folder(), step, 0, first.index());
         ArchiveManifest.putSnapshot(
                 shelf,
