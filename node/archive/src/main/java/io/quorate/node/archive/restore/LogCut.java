@@ -332,7 +332,22 @@ final class LogCut {
         return vouched.filter(end -> end.getIndex() < lastIndex && atMillis <= latestMillis)
                 .map(end -> log.manifestNear(atMillis, end.getIndex()))
                 .filter(earlier -> log.reachFrom(earlier.snapshotIndex()) >= lastIndex)
+                .or(() -> manifestBeyondDamage(log, near, endIndex))
                 .orElse(near);
+    }
+
+    /** A leader mends a broken tail with a new manifest. By a clock that is ahead, that one is made after the last receipt's time. */
+    private Optional<ArchiveManifest> manifestBeyondDamage(ArchivedLog log, ArchiveManifest near, long endIndex) {
+        long lastIndex = Math.min(endIndex, earlierEnd.getIndex());
+        if (atMillis != folder.untilMillis()
+                || log.manifests().stream()
+                        .map(ArchivedLog.Item::at)
+                        .noneMatch(at -> at.firstIndex() > near.snapshotIndex() && at.lastIndex() <= lastIndex)) {
+            return Optional.empty();
+        }
+        return manifestOfEarlierEntries(log, endIndex)
+                .filter(later -> later.snapshotIndex() > near.snapshotIndex()
+                        && !Intact.hasTail(log, near, later.snapshotIndex()));
     }
 
     /**
@@ -344,11 +359,13 @@ final class LogCut {
         boolean wasSetBack = newest.wholeSinceMillis() > atMillis
                 || folder.receipts().stream().anyMatch(receipt -> receipt.untilMillis() > atMillis);
         // Those receipts expire too. A later one then shows which entries came before the time.
-        return wasSetBack
-                ? newest
-                : Optional.of(log.manifestNear(Long.MAX_VALUE, Math.min(endIndex, earlierEnd.getIndex())))
-                        .filter(manifest -> isEarlier(manifest.base().lastEntry()))
-                        .orElse(ArchiveManifest.NONE);
+        return wasSetBack ? newest : manifestOfEarlierEntries(log, endIndex).orElse(ArchiveManifest.NONE);
+    }
+
+    /** The newest manifest whose entries all came before the time, whenever it was made. */
+    private Optional<ArchiveManifest> manifestOfEarlierEntries(ArchivedLog log, long endIndex) {
+        return Optional.of(log.manifestNear(Long.MAX_VALUE, Math.min(endIndex, earlierEnd.getIndex())))
+                .filter(manifest -> isEarlier(manifest.base().lastEntry()));
     }
 
     /** A break gives the indexes of an earlier receipt to later entries, but those have a higher generation. */

@@ -569,6 +569,42 @@ class RestorePointTest {
                 () -> at(afterSlowRound(folder().receipts().get(0), millis), millis));
     }
 
+    @ParameterizedTest(name = "with {0} manifests in time")
+    @ValueSource(ints = {0, 1})
+    @DisplayName(
+            "takes a manifest from a clock that is ahead in place of a lost or damaged pack, if a receipt before the last has its entries:")
+    void manifestBeyondDamage(int inTime) {
+        KeyedTopic table = new KeyedTopic(cluster, KeyedTopic.EAGER);
+        for (int sequence = 0; sequence < 3; sequence++) {
+            cluster.append(CompactedTopic.TABLE, KeyedTopic.batch(1, 0, sequence, "key=" + sequence));
+            archived.awaitReceipt();
+            table.awaitSwept();
+        }
+        cluster.run(4 * ArchivedCluster.INTERVAL_MILLIS);
+        ArchivedLog log = folder().logOf(cutsOf(latest(), CompactedTopic.TABLE.topic())
+                .findFirst()
+                .orElseThrow()
+                .name()
+                .groupId());
+        List<ArchiveManifest> oldestFirst = log.manifests().stream()
+                .map(item -> ArchiveManifest.get(log.shelf(), item.name()))
+                .sorted(Comparator.comparing(manifest -> manifest.base().name()))
+                .toList();
+        oldestFirst.stream().skip(inTime).forEach(each -> new ArchiveManifest(
+                        each.base(),
+                        each.snapshot(),
+                        each.snapshotOffset(),
+                        each.madeMillis() + 3_600_000,
+                        0,
+                        List.of())
+                .put(log.shelf()));
+        long startIndex = inTime == 0 ? 0 : oldestFirst.get(0).snapshotIndex();
+
+        withFaultsOf(
+                log.shelf().keyOf(log.packsByFirstIndex(startIndex).get(0).name()),
+                () -> assertEquals(3, endOf(latest(), CompactedTopic.TABLE)));
+    }
+
     /** The folder, as if the round of its last receipt had begun at this time, and it had only one earlier receipt. */
     private Folder afterSlowRound(Receipt earlier, long millis) {
         Folder real = folder();
