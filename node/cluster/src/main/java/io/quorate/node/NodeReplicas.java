@@ -87,7 +87,7 @@ final class NodeReplicas {
     private final Leaders leaders = new Leaders();
     private final Services services = new Services();
     private final TickedReplicas ticked;
-    private final DiskWatch disk;
+    final DiskWatch disk;
 
     /** Blocks. See {@link AdmittedNode} for the parameters and faults. */
     NodeReplicas(
@@ -367,7 +367,6 @@ final class NodeReplicas {
         if (status.sync().wantsList()) {
             gossip.tellAll(from);
         }
-        disk.onPeer(from, status.diskFull(), status.diskStalled());
         boolean peerChanged = member.peers.onStatus(from, status);
         if (levelChanged || peerChanged) {
             metadata.keepUp();

@@ -72,6 +72,10 @@ record PeerReceiver(StartedNode node, LocalMember member) implements Transport.R
             admitted.replicas.events.outdated(from, "");
         }
         hearClock(admitted, from, status);
+        // The first status of a restarted peer comes before its stamp is written, and the next one only a second later.
+        if (guard.hasRecordedDisk(from)) {
+            admitted.replicas.disk.onPeer(from, status.diskFull(), status.diskStalled());
+        }
         if (trusted) {
             admitted.replicas.onStatus(from, status, levelChanged);
         }

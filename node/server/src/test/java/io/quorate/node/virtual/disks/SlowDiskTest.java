@@ -127,6 +127,28 @@ class SlowDiskTest {
     }
 
     @Test
+    @DisplayName("makes its node give up soon after a follower has restarted whose disk hung too")
+    void followerRestarts() {
+        VirtualNode slow = cluster.leader(orders);
+        VirtualNode restarted = cluster.follower(orders);
+        slow.hangDisk();
+        restarted.hangDisk();
+        VirtualCluster.Append stuck = send(target(slow, orders), plain("stuck"));
+        cluster.run(TAKEOVER_MILLIS);
+        assertFalse(stuck.isAnswered(), "the others could elect nobody");
+
+        // The leader trusts the new process only after it has written its stamp, and the first statuses come before
+        // that.
+        slow.slowReads(100);
+        restarted.crash();
+        restarted.start();
+        // The follower repeats its status only after a second.
+        cluster.run(900);
+
+        assertTrue(stuck.isAnswered());
+    }
+
+    @Test
     @DisplayName("only delays the appends of a single replica, since no peer can take over")
     void onlyReplica() {
         VirtualCluster single = VirtualCluster.started(1);
