@@ -4,6 +4,7 @@ package io.quorate.sim.queue;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.queues.work.Receipt;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.partition.PartitionReplay;
 import io.quorate.node.replication.queue.QueueCommand;
@@ -59,6 +60,9 @@ final class PartitionOracle {
     /** When each entry was first written, as a moment of {@link GivenUp}. */
     private final Map<EntryId, Long> moments = new HashMap<>();
 
+    /** The floors of the bases of all branches, by the newest entry that has shaped each. */
+    private final Map<EntryId, Long> floors = new LinkedHashMap<>();
+
     /** By epoch: the highest grant of all branches. */
     private final Map<Long, Long> grants = new TreeMap<>();
 
@@ -75,6 +79,9 @@ final class PartitionOracle {
 
     /** For a partition of a restored topic: the records of its source. */
     private SourceRecords inherited = new SourceRecords();
+
+    /** A restored topic has copies of the packs of this partition. */
+    private @Nullable PartitionOracle source;
 
     private boolean isReplaying;
 
@@ -109,9 +116,10 @@ final class PartitionOracle {
         this.checker = checker;
     }
 
-    void inherit(PartitionOracle source) {
-        inherited = source.records();
-        lowWatermark = source.lowWatermark;
+    void inherit(PartitionOracle original) {
+        source = original;
+        inherited = original.records();
+        lowWatermark = original.lowWatermark;
     }
 
     void follow(TopicPartition name) {
@@ -128,6 +136,10 @@ final class PartitionOracle {
 
     void onWritten(LogEntry entry) {
         moments.putIfAbsent(entry.id(), world.givenUp().moment());
+    }
+
+    void onBase(Manifest base) {
+        floors.merge(base.lastEntry(), base.floor(), Math::max);
     }
 
     /** Returns whether no replica has applied the entry before. */
@@ -147,27 +159,26 @@ final class PartitionOracle {
     }
 
     private void replayTo(EntryId last, TopicPartition name) {
+        branch = new Branch(name);
+        isReplaying = true;
+        entriesTo(last).forEach(this::apply);
+        isReplaying = false;
+    }
+
+    private Deque<LogEntry> entriesTo(EntryId last) {
         Deque<LogEntry> entries = new ArrayDeque<>();
         for (Link link = links.get(last); link != null; link = link.previous) {
             entries.addFirst(link.entry);
         }
-        branch = new Branch(name);
-        isReplaying = true;
-        entries.forEach(this::apply);
-        isReplaying = false;
+        return entries;
     }
 
-    private void apply(LogEntry entry) {
-        Branch log = branch();
+    private void addRecords(Branch log, LogEntry entry) {
         if (log.generation == 0 && entry.baseOffset() > 0) {
             Payload state = PartitionReplay.stateWith(0, entry.baseOffset(), false);
             log.replay.restore(new GroupSnapshot(
                     new EntryId(entry.term(), entry.index() - 1), entry.baseOffset(), state, Payload.EMPTY));
             log.records.beginWith(inherited, entry.baseOffset());
-        }
-        if (Breaks.lieBetween(log.generation, entry.term())) {
-            log.breaks.put(entry.term(), entry.baseOffset());
-            onBreak();
         }
         log.generation = entry.term();
         log.moment = moments.getOrDefault(entry.id(), 0L);
@@ -175,6 +186,15 @@ final class PartitionOracle {
         if (entry.type() == EntryType.RECORDS) {
             log.records.add(entry);
         }
+    }
+
+    private void apply(LogEntry entry) {
+        Branch log = branch();
+        if (Breaks.lieBetween(log.generation, entry.term())) {
+            log.breaks.put(entry.term(), entry.baseOffset());
+            onBreak();
+        }
+        addRecords(log, entry);
         if (log.replay.lowWatermark() > lowWatermark) {
             lowWatermark = log.replay.lowWatermark();
             checker.trimmingQueue().ifPresent(this::checkTrim);
@@ -313,6 +333,29 @@ final class PartitionOracle {
     /** Whether a replica may have an empty record in its place, without key, schedule and transaction. */
     boolean mayLackRecord(long offset) {
         return world.givenUp().mayHaveLostAt(name().groupId(), offset);
+    }
+
+    /**
+     * Whether a base has the record as committed. A base may be ahead of the log that survives a break. It then keeps a commit
+     * whose marker is lost, and the abort after the break does not reach below its floor.
+     */
+    boolean isCommittedInBase(long offset) {
+        return isCommittedInBase(offset, records().at(offset));
+    }
+
+    private boolean isCommittedInBase(long offset, SourceRecords.Source record) {
+        if (source != null && source.isCommittedInBase(offset, record)) {
+            return true;
+        }
+        return floors.entrySet().stream()
+                .filter(base -> offset < base.getValue())
+                .anyMatch(base -> {
+                    Branch shaping = new Branch(name());
+                    entriesTo(base.getKey()).forEach(entry -> addRecords(shaping, entry));
+                    return offset < shaping.records.nextOffset()
+                            && shaping.records.at(offset).equals(record)
+                            && shaping.records.isCommitted(offset);
+                });
     }
 
     /** Whether a replica may lack the entry that begins or ends the record's transaction. */

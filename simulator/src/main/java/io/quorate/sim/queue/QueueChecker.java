@@ -7,6 +7,7 @@ import io.quorate.node.queues.admin.QueueLimits;
 import io.quorate.node.queues.api.QueueActions;
 import io.quorate.node.queues.api.QueueAdminApi;
 import io.quorate.node.queues.work.Receipt;
+import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionLog;
@@ -79,6 +80,11 @@ final class QueueChecker {
             @Override
             public void onPersist(long groupId, Persist persist) {
                 persist.entries().forEach(group(groupId)::onWritten);
+            }
+
+            @Override
+            public void onBase(long groupId, Manifest manifest) {
+                group(groupId).onBase(manifest);
             }
 
             @Override

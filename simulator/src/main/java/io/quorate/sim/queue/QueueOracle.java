@@ -258,7 +258,10 @@ final class QueueOracle {
         }
         boolean mayBeEmpty = partition.mayLackRecord(row.offset());
         partition.require(
-                partition.records().isCommitted(row.offset()) || mayBeEmpty || partition.mayLackMarker(row.offset()),
+                partition.records().isCommitted(row.offset())
+                        || mayBeEmpty
+                        || partition.mayLackMarker(row.offset())
+                        || partition.isCommittedInBase(row.offset()),
                 Invariant.JOB_WAITS_ITS_TURN,
                 "%s is not committed",
                 row);

@@ -15,6 +15,8 @@ import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.door.Door;
 import io.quorate.node.queues.admin.QueueLimits;
 import io.quorate.node.queues.work.Receipt;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
@@ -277,6 +279,35 @@ class QueueCheckerTest {
         partition.elect(Breaks.JUMP);
 
         assertBreaks(Invariant.ACCEPTED_IS_FINAL, () -> commit(sync(EPOCH, ROOM, 1)));
+    }
+
+    /** Commits the records 0 and 1, and packs the first. A break then takes the commit, and the transaction is aborted. */
+    private void loseCommitOfPackedRecord() {
+        mark(new Marker.Begin("writer", new ProducerEpoch(PRODUCER, 0), 1, false));
+        append();
+        append();
+        EntryId survivor = new EntryId(partition.term, partition.index);
+        mark(new Marker.End(new TransactionEnd(PRODUCER, 1, true)));
+        node.onBase(
+                JOBS.groupId(),
+                Manifest.NONE
+                        .withPacks(List.of(), 1)
+                        .successor(StepName.NONE, new EntryId(partition.term, partition.index)));
+        node.onRestored(JOBS.groupId(), survivor);
+        partition.index = survivor.index();
+        partition.elect(Breaks.JUMP);
+        mark(new Marker.End(new TransactionEnd(PRODUCER, 1, false)));
+    }
+
+    @Test
+    @DisplayName(
+            "lets a record be locked whose commit a break has taken, but only below the floor of a base that had the commit")
+    void commitInBase() {
+        loseCommitOfPackedRecord();
+
+        commit(take(0, 1, locked(0, partition.term)));
+
+        assertBreaks(Invariant.JOB_WAITS_ITS_TURN, () -> commit(take(1, 2, locked(1, partition.term))));
     }
 
     // ---- accepted losses
