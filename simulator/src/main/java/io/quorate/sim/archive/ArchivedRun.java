@@ -119,7 +119,7 @@ public final class ArchivedRun implements Workload.Addition {
      * A node carries a peer's reading forward by its own monotonic clock for up to 11 s. It lets its time lag 500 ms behind
      * that estimate, and the checker's bounds allow for another 250 ms.
      */
-    private static long leadMillis(List<SimulatedNode> nodes) {
+    static long leadMillis(List<SimulatedNode> nodes) {
         return nodes.stream()
                 .mapToLong(node -> node.clock().largestGainMillis(11_000) - 750)
                 .reduce(0, Math::max);

@@ -17,6 +17,8 @@ import io.quorate.v1.ArchiveDamage;
 import io.quorate.v1.ArchiveHarm;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Loses and damages the objects of groups, and compares the status with the truth. It spares the only copy of a record, so the
@@ -49,6 +51,9 @@ final class BucketRot {
     private long aheadMillis = Long.MIN_VALUE / 2;
 
     private boolean hasTimeFallenBack;
+
+    /** The causes of the faults that a lagging node has found after a faster one had let their objects expire. */
+    private final Set<String> expiredEarly = new TreeSet<>();
 
     private Optional<String> unrestorable = Optional.of("no restore was tried");
 
@@ -126,7 +131,7 @@ final class BucketRot {
         watchTime(views);
         List<ArchiveDamage> named = views.stream()
                 .flatMap(view -> view.ofServices().getArchive().getDamageList().stream()
-                        .filter(fault -> !isOfExpiredFolder(fault, view)))
+                        .filter(fault -> !isOfExpiredFolder(fault, view) && !isExpiredByFasterClock(fault, view)))
                 .toList();
         damage.check(
                 named,
@@ -164,6 +169,20 @@ final class BucketRot {
                     hasTimeFallenBack |= aheadMillis - ahead > 2L * bucket.intervalMillis();
                     aheadMillis = ahead;
                 });
+    }
+
+    /** The same happens to one group whose leadership passes from a node with a fast monotonic clock to one that lags behind it. */
+    private boolean isExpiredByFasterClock(ArchiveDamage fault, ClusterView view) {
+        if (fault.getBeforeMs() == 0) {
+            return false;
+        }
+        long latestMillis = NodeClock.START_MILLIS + clients.time().nowMillis() + aheadMillis;
+        if (ArchivedRun.leadMillis(nodes) > 0
+                && view.clock().stream().anyMatch(own -> latestMillis - own.nowMillis() > 2L * bucket.intervalMillis())
+                && !checker.rot().onceExplained(new FaultMessage(fault.getCause()))) {
+            expiredEarly.add(fault.getCause());
+        }
+        return expiredEarly.contains(fault.getCause());
     }
 
     /** A node that is cut off may lead a deleted partition until its folder has expired. It then rightly misses those objects. */
