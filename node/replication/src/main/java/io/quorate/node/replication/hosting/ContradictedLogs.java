@@ -13,12 +13,14 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
 
 /**
  * Remembers the logs that are copied anew, because a restore or a recovery has gone on without their committed entries.
@@ -41,13 +43,15 @@ import java.util.regex.Pattern;
  * </pre>
  *
  * <p>The file is empty, unless a repair has found the other history before the latest break. It then has that history's term in
- * decimal digits. Logs from that earlier break on get the member's vote, because there may be no leader without it.
+ * decimal digits, a space, and the CRC-32C of those digits in eight hexadecimal ones. Logs from that earlier break on get the member's
+ * vote, because there may be no leader without it. A damaged file counts as empty, which allows the fewest votes.
  *
  * <p>Changes block; one call at a time for each group.
  */
 public final class ContradictedLogs {
     private static final String DIRECTORY = "contradicted";
-    private static final int TERM_DIGITS_MAX = 18;
+    private static final int BYTES_MAX = 27;
+    private static final Pattern CONTENTS = Pattern.compile("([0-9]{1,18}) [0-9a-f]{8}");
     private static final Pattern NAME = Pattern.compile("([0-9]{1,18})-([0-9]{1,18})\\.(old|new)");
 
     /**
@@ -56,7 +60,7 @@ public final class ContradictedLogs {
      */
     record Mark(long term, long otherTerm, boolean isReplaced) {
         ByteBuffer contents() {
-            return StandardCharsets.US_ASCII.encode(otherTerm == term ? "" : Long.toString(otherTerm));
+            return StandardCharsets.US_ASCII.encode(otherTerm == term ? "" : withChecksum(Long.toString(otherTerm)));
         }
     }
 
@@ -85,12 +89,20 @@ public final class ContradictedLogs {
     }
 
     private OptionalLong readTerm(Path path) throws IOException {
-        ByteBuffer digits = ByteBuffer.allocate(TERM_DIGITS_MAX);
+        ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX);
         try (DiskFile file = disk.open(path)) {
-            file.read(digits, 0);
+            file.read(bytes, 0);
         }
-        String text = StandardCharsets.US_ASCII.decode(digits.flip()).toString();
-        return text.matches("[0-9]+") ? OptionalLong.of(Long.parseLong(text)) : OptionalLong.empty();
+        Matcher parts = CONTENTS.matcher(StandardCharsets.US_ASCII.decode(bytes.flip()));
+        return parts.matches() && parts.group().equals(withChecksum(parts.group(1)))
+                ? OptionalLong.of(Long.parseLong(parts.group(1)))
+                : OptionalLong.empty();
+    }
+
+    private static String withChecksum(String digits) {
+        CRC32C crc = new CRC32C();
+        crc.update(digits.getBytes(StandardCharsets.US_ASCII));
+        return digits + " " + HexFormat.of().toHexDigits((int) crc.getValue());
     }
 
     /**
