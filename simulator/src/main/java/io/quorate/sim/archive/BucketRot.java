@@ -31,6 +31,9 @@ final class BucketRot {
     /** Covers the calls that were slow before the bucket became calm, and the wait for the node's turns. */
     private static final int SLACK_MILLIS = 8_000;
 
+    /** A fault names the times up to this long after the manifest that makes them whole. */
+    private static final int RESTORE_LEAD_MILLIS = 11_000;
+
     private static final int OBJECTS_MAX = 12;
 
     private final ArchiveChecker checker;
@@ -173,16 +176,18 @@ final class BucketRot {
 
     /** The same happens to one group whose leadership passes from a node with a fast monotonic clock to one that lags behind it. */
     private boolean isExpiredByFasterClock(ArchiveDamage fault, ClusterView view) {
-        if (fault.getBeforeMs() == 0) {
-            return false;
-        }
         long latestMillis = NodeClock.START_MILLIS + clients.time().nowMillis() + aheadMillis;
-        if (ArchivedRun.leadMillis(nodes) > 0
-                && view.clock().stream().anyMatch(own -> latestMillis - own.nowMillis() > 2L * bucket.intervalMillis())
-                && !checker.rot().onceExplained(new FaultMessage(fault.getCause()))) {
+        long ownMillis = view.clock().map(ClusterView.ClockView::nowMillis).orElse(latestMillis);
+        long harmedUntilMillis = fault.getBeforeMs() - RESTORE_LEAD_MILLIS;
+        if (harmedUntilMillis > 0
+                && harmedUntilMillis <= latestMillis - bucket.keepMillis()
+                && latestMillis - ownMillis > 2L * bucket.intervalMillis()
+                && ArchivedRun.leadMillis(nodes) > 0) {
             expiredEarly.add(fault.getCause());
         }
-        return expiredEarly.contains(fault.getCause());
+        long keptFromMillis = Math.min(
+                ownMillis - bucket.keepMillis(), view.ofServices().getArchive().getUntilMs());
+        return expiredEarly.contains(fault.getCause()) && keptFromMillis <= fault.getBeforeMs() + SLACK_MILLIS;
     }
 
     /** A node that is cut off may lead a deleted partition until its folder has expired. It then rightly misses those objects. */
