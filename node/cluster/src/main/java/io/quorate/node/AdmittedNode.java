@@ -199,7 +199,7 @@ final class AdmittedNode {
         long otherTerm = metadata.replica().contradictingTerm();
         retire(() -> {
             try {
-                storage.directories.contradicted().add(GroupName.METADATA.groupId(), term, otherTerm);
+                storage.directories.addContradicted(GroupName.METADATA.groupId(), term, otherTerm);
             } catch (StorageException fault) {
                 LOG.warn("cannot set the registry's log aside, will try again: {}", fault.getMessage());
             }

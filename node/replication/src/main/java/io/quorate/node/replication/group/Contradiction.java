@@ -22,12 +22,25 @@ public record Contradiction(RaftEvent.HistoryContradicted event) {
     }
 
     /** Finds a committed entry from after a break in a peer's answer, at an index that is applied here. */
-    public static Optional<RaftEvent> inRepair(NodeId from, PeerMessage.Repair message, EntryId applied) {
+    public static Optional<Contradiction> inRepair(NodeId from, PeerMessage.Repair message, EntryId applied) {
         return committedIn(message)
                 .filter(id -> id.index() <= applied.index() && Breaks.lieBetween(applied.term(), id.term()))
                 .findFirst()
                 .map(id -> new RaftEvent.HistoryContradicted(
-                        id.term(), from, applied, "entry " + id + " contradicts committed " + applied));
+                        id.term(), from, applied, "entry " + id + " contradicts committed " + applied))
+                .map(Contradiction::new);
+    }
+
+    /**
+     * Whether this replica's log may have gone on after the other history. The peer is then the outdated one, and has to give up
+     * its own log.
+     *
+     * @param last the last entry of this replica's log that is known
+     * @param hasUnknownEnd whether damage hides the end of that log
+     * @param term the term of this replica
+     */
+    public boolean mayBeOutdated(EntryId last, boolean hasUnknownEnd, long term) {
+        return Breaks.lieBetween(event.term(), hasUnknownEnd ? term : last.term());
     }
 
     private static Stream<EntryId> committedIn(PeerMessage.Repair message) {

@@ -112,7 +112,7 @@ public final class ContradictedLogs {
      * @param otherTerm the term in which its replica has met the other history; 0 if that is not known
      * @throws StorageException if the disk fails or is full
      */
-    public void add(long groupId, long term, long otherTerm) {
+    void add(long groupId, long term, long otherTerm) {
         boolean isOfEarlierBreak = otherTerm > 0 && Breaks.lieBetween(otherTerm, term);
         put(groupId, new Mark(term + 1, isOfEarlierBreak ? otherTerm : term + 1, false));
     }

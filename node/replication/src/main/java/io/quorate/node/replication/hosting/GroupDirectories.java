@@ -129,6 +129,14 @@ public final class GroupDirectories {
         return contradicted;
     }
 
+    /**
+     * See {@link ContradictedLogs#add}. A member that has left the term of the latest break may have acknowledged entries since,
+     * so it gets no vote for an earlier history.
+     */
+    public void addContradicted(long groupId, long term, long otherTerm) {
+        contradicted.add(groupId, term, term == lowestTerm ? otherTerm : 0);
+    }
+
     /** Raises the term of each log that is opened from now on to at least this one. Raft may skip terms at any time. */
     public void startTermsAt(long term) {
         lowestTerm = term;

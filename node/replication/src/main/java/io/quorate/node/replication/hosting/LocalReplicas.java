@@ -198,7 +198,7 @@ public final class LocalReplicas {
                     PartitionRefusals.opening(slot.wanted.name()),
                     () -> load(slot, () -> {
                         context.givenUp().saveBeforeCut(groupId);
-                        directories.contradicted().add(groupId, term, otherTerm);
+                        directories.addContradicted(groupId, term, otherTerm);
                     }));
         });
     }

@@ -15,6 +15,7 @@ import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -209,7 +210,11 @@ public final class ReplicaHealth {
         replica.run(() -> {
             if (state == State.QUARANTINED) {
                 // The repair would put the other history into the log, below the state machine.
-                Contradiction.inRepair(from, message, replica.appliedId()).ifPresent(replica::tell);
+                Optional<Contradiction> found = Contradiction.inRepair(from, message, replica.appliedId());
+                if (found.filter(this::mayBeOutdated).isPresent()) {
+                    return;
+                }
+                found.map(Contradiction::event).ifPresent(replica::tell);
             }
             if (!repairs.takes(from, message)
                     && state == State.RUNNING
@@ -217,6 +222,13 @@ public final class ReplicaHealth {
                 repairs.help(from, message);
             }
         });
+    }
+
+    private boolean mayBeOutdated(Contradiction contradiction) {
+        return contradiction.mayBeOutdated(
+                replica.core().lastEntry(),
+                store.damage().filter(Damage::isOpenEnded).isPresent(),
+                replica.core().term());
     }
 
     // ---- failure

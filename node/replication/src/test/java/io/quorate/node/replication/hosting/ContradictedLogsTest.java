@@ -5,15 +5,21 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.LogStoreConfig;
 import io.quorate.logstore.sim.SimulatedCrash;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.hosting.ContradictedLogs.Mark;
+import io.quorate.node.seam.FileRoom;
+import io.quorate.raft.log.NodeId;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("The file of a log that a repair has found contradicted before the latest break")
 class ContradictedLogsTest {
@@ -34,6 +40,29 @@ class ContradictedLogsTest {
     @DisplayName("has the other history's term and its checksum")
     void format() {
         assertEquals("123456789 e3069283", new String(diskWithMark().contents(FILE), US_ASCII));
+    }
+
+    @ParameterizedTest(name = "{0} terms after the break: {1}")
+    @CsvSource({"0,true", "1,false"})
+    @DisplayName("allows a vote for the other history only if its member has seen no term after that of the break:")
+    void laterTerm(long laterTerms, boolean allowsVote) {
+        SimulatedDisk disk = new SimulatedDisk(1);
+        GroupDirectories directories = new GroupDirectories(
+                disk,
+                DataDirectory.open(disk, ROOT, "test", 1, 42),
+                "test",
+                new NodeId(1),
+                new LogStoreConfig(4096, 0, 256),
+                0,
+                Runnable::run,
+                Runnable::run,
+                FileRoom.UNLIMITED);
+        directories.startTermsAt(TERM);
+
+        directories.addContradicted(GROUP, TERM + laterTerms, OTHER_TERM);
+
+        assertEquals(
+                allowsVote, directories.contradicted().find(GROUP).orElseThrow().otherTerm() == OTHER_TERM);
     }
 
     @Test
