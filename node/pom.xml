@@ -19,6 +19,7 @@
     <module>transactions</module>
     <module>groups</module>
     <module>queues</module>
+    <module>links</module>
     <module>archive</module>
     <module>server</module>
   </modules>
@@ -60,6 +61,11 @@
       <dependency>
         <groupId>io.quorate</groupId>
         <artifactId>quorate-node-queues</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.quorate</groupId>
+        <artifactId>quorate-node-links</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -93,6 +93,10 @@ public final class QuorateException extends RuntimeException {
         UNKNOWN_QUEUE,
         QUEUE_EXISTS,
         LOCK_LOST,
+        TOPIC_LINKED,
+        UNKNOWN_LINK,
+        LINK_EXISTS,
+        SOURCE_UNAVAILABLE,
         /** A reason that this client does not know, from a newer cluster. {@link #reason()} names it. */
         OTHER;
 

@@ -38,6 +38,7 @@ public final class ExitCode {
                     "UNKNOWN_NODE",
                     "UNKNOWN_GROUP",
                     "UNKNOWN_QUEUE",
+                    "UNKNOWN_LINK",
                     "UNKNOWN_TRANSACTION" -> NOT_FOUND;
             case "TOPIC_EXISTS",
                     "FENCED",
@@ -57,6 +58,7 @@ public final class ExitCode {
                     "MEMBER_FENCED",
                     "NOT_OWNER",
                     "QUEUE_EXISTS",
+                    "LINK_EXISTS",
                     "LOCK_LOST",
                     "GROUP_NOT_EMPTY",
                     "GROUP_CONFLICT",
@@ -77,6 +79,8 @@ public final class ExitCode {
                     "TRANSACTION_PENDING",
                     "OLD_CONNECTION",
                     "ARCHIVE_UNAVAILABLE",
+                    "TOPIC_LINKED",
+                    "SOURCE_UNAVAILABLE",
                     "DEADLINE_EXCEEDED" -> UNAVAILABLE;
             default -> FAILED;
         };

@@ -18,7 +18,8 @@ public final class ErrorCodes {
                     SHUTTING_DOWN,
                     REPLICA_FAILED,
                     CORRUPT_REPLICA,
-                    ARCHIVE_UNAVAILABLE -> Errors.NOT_LEADER_OR_FOLLOWER;
+                    ARCHIVE_UNAVAILABLE,
+                    TOPIC_LINKED -> Errors.NOT_LEADER_OR_FOLLOWER;
             case FENCED, HISTORY_CHANGED -> Errors.FENCED_LEADER_EPOCH;
             case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
             case OUT_OF_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
@@ -33,7 +34,7 @@ public final class ErrorCodes {
             case NOT_ENOUGH_NODES -> Errors.INVALID_REPLICATION_FACTOR;
             case DISK_FULL -> Errors.NOT_ENOUGH_REPLICAS;
             case UNKNOWN_NODE -> Errors.INVALID_REPLICA_ASSIGNMENT;
-            case CHANGE_REFUSED, LIMIT_REACHED, FORBIDDEN -> Errors.POLICY_VIOLATION;
+            case CHANGE_REFUSED, LIMIT_REACHED, FORBIDDEN, UNKNOWN_LINK, LINK_EXISTS, SOURCE_UNAVAILABLE -> Errors.POLICY_VIOLATION;
             case FEATURE_NOT_ENABLED -> Errors.UNSUPPORTED_VERSION;
             case LOCK_LOST -> Errors.INVALID_RECORD_STATE;
             case UNKNOWN_GROUP, UNKNOWN_QUEUE -> Errors.GROUP_ID_NOT_FOUND;

@@ -72,6 +72,7 @@ public record Failure(
             "TRANSACTION_PENDING",
             "OLD_CONNECTION",
             "ARCHIVE_UNAVAILABLE",
+            "TOPIC_LINKED",
             "INTERNAL");
 
     /** The server refuses with these reasons before it does anything. */
@@ -124,6 +125,10 @@ public record Failure(
             "INVALID_TRANSACTION_STATE",
             "OLD_CONNECTION",
             "ARCHIVE_UNAVAILABLE",
+            "TOPIC_LINKED",
+            "UNKNOWN_LINK",
+            "LINK_EXISTS",
+            "SOURCE_UNAVAILABLE",
             "FORBIDDEN");
 
     public static Failure local(String reason, String message) {

@@ -68,7 +68,11 @@ public record Refusal(Reason reason, String message, Map<String, String> metadat
         ARCHIVE_UNAVAILABLE,
         UNKNOWN_QUEUE,
         QUEUE_EXISTS,
-        LOCK_LOST
+        LOCK_LOST,
+        TOPIC_LINKED,
+        UNKNOWN_LINK,
+        LINK_EXISTS,
+        SOURCE_UNAVAILABLE
     }
 
     public Refusal {

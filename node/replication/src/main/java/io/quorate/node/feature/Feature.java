@@ -196,7 +196,13 @@ public enum Feature {
     KEPT_SEQUENCES(4),
 
     /** The registry has queues. A partition with a queue has further commands, and its state has their rows. */
-    QUEUES(4);
+    QUEUES(4),
+
+    /**
+     * The registry has links. A partition that a link copies has further commands, and holes in its log. A group's
+     * coordinator knows whether its offsets are copies.
+     */
+    LINKS(4);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =

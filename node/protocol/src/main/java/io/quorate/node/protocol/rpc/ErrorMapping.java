@@ -231,7 +231,9 @@ public final class ErrorMapping {
                     NO_QUORUM,
                     TRANSACTION_PENDING,
                     OLD_CONNECTION,
-                    ARCHIVE_UNAVAILABLE -> Status.Code.UNAVAILABLE;
+                    ARCHIVE_UNAVAILABLE,
+                    TOPIC_LINKED,
+                    SOURCE_UNAVAILABLE -> Status.Code.UNAVAILABLE;
             case OUT_OF_SEQUENCE, OFFSET_CONFLICT, REBALANCING, TRANSACTION_ABORTED -> Status.Code.ABORTED;
             case UNKNOWN_TOPIC,
                     UNKNOWN_PARTITION,
@@ -239,8 +241,9 @@ public final class ErrorMapping {
                     UNKNOWN_NODE,
                     UNKNOWN_GROUP,
                     UNKNOWN_QUEUE,
+                    UNKNOWN_LINK,
                     UNKNOWN_TRANSACTION -> Status.Code.NOT_FOUND;
-            case TOPIC_EXISTS, QUEUE_EXISTS -> Status.Code.ALREADY_EXISTS;
+            case TOPIC_EXISTS, QUEUE_EXISTS, LINK_EXISTS -> Status.Code.ALREADY_EXISTS;
             case INVALID_ARGUMENT, RECORD_TOO_LARGE, CORRUPT_BATCH -> Status.Code.INVALID_ARGUMENT;
             case OVERLOADED, DISK_FULL, LIMIT_REACHED, QUOTA_EXCEEDED -> Status.Code.RESOURCE_EXHAUSTED;
             case TRIMMED, BEYOND_TAIL -> Status.Code.OUT_OF_RANGE;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.hosting;
 
+import io.quorate.node.replication.link.LinkStep;
+import io.quorate.node.replication.link.LinkProgress;
 import io.quorate.node.api.ActiveProducer;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Breaks;
@@ -98,6 +100,11 @@ public record LocalPartitions(LocalReplicas replicas, LatestValues values) imple
     @Override
     public void handOver(GroupName name, NodeId successor, Consumer<Result<ClusterChange.Accepted>> answer) {
         answer.accept(find(name).flatMap(found -> found.answer(led -> LeaderBalancer.handOverNow(led, successor))));
+    }
+
+    @Override
+    public void link(GroupName name, LinkStep step, Consumer<Result<LinkProgress>> answer) {
+        throw new UnsupportedOperationException();
     }
 
     @Override

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.hosting;
 
+import io.quorate.node.replication.link.LinkStep;
+import io.quorate.node.replication.link.LinkProgress;
 import io.quorate.node.api.ActiveProducer;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Breaks;
@@ -73,6 +75,12 @@ public interface Partitions {
 
     /** This alone also takes the partition of a coordinator. */
     void acceptLoss(GroupName name, Set<Integer> gone, Consumer<Result<LostRecords>> answer);
+
+    /**
+     * Carries out a step of a link at the leader, and answers when it is committed and applied. A step that changes nothing is
+     * answered after a majority has confirmed the leader, and after the entries that were proposed before it are applied.
+     */
+    void link(GroupName name, LinkStep step, Consumer<Result<LinkProgress>> answer);
 
     // ---- queues. Only the leader serves them. It refuses a queue that it does not know with NO_LEADER, because its
     // view of

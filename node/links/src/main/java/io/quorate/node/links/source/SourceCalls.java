@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.source;
+
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.link.LinkStep;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * The way from a node to the source of a link, which speaks Kafka's protocol. No call changes anything there.
+ *
+ * <p>Any thread may call. Each answer comes once, on any thread, within about half a minute. No call is repeated. A refusal names
+ * cause and cure, and has no secret. Its reason is SOURCE_UNAVAILABLE unless a method names another, and PERMISSION_DENIED if the
+ * login lacks a right.
+ */
+public interface SourceCalls extends AutoCloseable {
+    /** A batch of the source may have this size. */
+    int MAX_BATCH_BYTES = 16 << 20;
+
+    record Partition(String topic, int number) implements Comparable<Partition> {
+        private static final Comparator<Partition> ORDER =
+                Comparator.comparing(Partition::topic).thenComparingInt(Partition::number);
+
+        @Override
+        public int compareTo(Partition other) {
+            return ORDER.compare(this, other);
+        }
+
+        @Override
+        public String toString() {
+            return topic + "/" + number;
+        }
+    }
+
+    /**
+     * The leader of a partition, as one description has seen it. A request that names it is refused as NOT_LEADER once the partition
+     * has another leader epoch, or once any connection to that broker has been lost: another cluster may have its address by then.
+     *
+     * @param broker negative if the partition has no leader
+     * @param lostConnections how many connections to that broker were lost before the description began
+     */
+    record Leader(int broker, int epoch, long lostConnections) {}
+
+    /**
+     * @param id empty if the source has no ids
+     * @param isInternal whether the source keeps it for itself
+     * @param partitions by number
+     */
+    record Topic(String name, String id, boolean isInternal, List<Leader> partitions) {}
+
+    /** @param topics by name. A topic that was asked for is missing only if the source has said that it does not exist */
+    record Cluster(String id, Map<String, Topic> topics) {}
+
+    /** @param stableOffset no record before it belongs to an open transaction */
+    record Ends(long startOffset, long stableOffset, long highWatermark) {}
+
+    /** @param epoch the highest one of the source that is not above the one that was asked for; negative if it has none */
+    record EpochEnd(int epoch, long endOffset) {}
+
+    /** One partition of a request to its leader. */
+    record Target(Partition partition, String topicId, Leader leader) {}
+
+    /**
+     * @param pieces from the offset that was asked for on, without any record before it. They end at the stable offset at the
+     *     latest. Their batches are verified, and have only committed records
+     */
+    record Fetched(Ends ends, List<LinkStep.Piece> pieces) {}
+
+    /** @param metadata the text that was committed with the offset */
+    record Position(long offset, String metadata) {}
+
+    /** @param positions only those in the topics that were asked for */
+    record Group(String name, boolean hasMembers, Map<Partition, Position> positions) {}
+
+    /** Describes these topics, or all that the login may see. It creates none. */
+    void describe(Optional<Set<String>> topics, Consumer<Result<Cluster>> answer);
+
+    /** Answers with the effective settings of each topic, in Kafka's names and notation. */
+    void readSettings(Set<String> topics, Consumer<Result<Map<String, Map<String, String>>>> answer);
+
+    /** Reads the stable offset before the high watermark. Each target gets an answer. */
+    void findEnds(List<Target> targets, Consumer<Map<Partition, Result<Ends>>> answer);
+
+    /** Finds where each leader epoch has ended. Each target gets an answer. */
+    void findEpochEnds(Map<Target, Integer> epochs, Consumer<Map<Partition, Result<EpochEnd>>> answer);
+
+    /**
+     * Reads committed records from these offsets on. All targets have the same broker, which serves them in the order of the map until
+     * it has {@code maxBytes}. Only the first batch may exceed that. Each target gets an answer:
+     *
+     * <ul>
+     *   <li>BEYOND_TAIL if the offset lies outside the log, at either end.
+     *   <li>CORRUPT_BATCH or RECORD_TOO_LARGE if the first batch is damaged, or is above {@link #MAX_BATCH_BYTES}. A later such batch
+     *       only ends the pieces.
+     * </ul>
+     *
+     * @param waitMillis how long the broker may wait if it has no record
+     */
+    void fetch(Map<Target, Long> offsets, int maxBytes, int waitMillis, Consumer<Map<Partition, Result<Fetched>>> answer);
+
+    /**
+     * Answers with each consumer group that has an offset in one of these topics. It is refused unless the list is surely complete,
+     * as far as the login may see groups. A transaction that has staged an offset refuses it too.
+     */
+    void readGroups(Set<String> topics, Consumer<Result<List<Group>>> answer);
+
+    /** Refuses the calls that are under way, and ends all connections and threads. It does not block. */
+    @Override
+    void close();
+}
