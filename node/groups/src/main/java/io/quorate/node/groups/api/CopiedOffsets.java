@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.groups.api;
+
+import io.quorate.node.api.Result;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Stores the offsets that a link copies from its source. Other services of the node get it from {@code
+ * ConsumerGroups.copiedOffsets()}; clients cannot reach it. Event loop only.
+ *
+ * <p>A group is <i>purely a copy</i> until a client joins it or changes its offsets. Such a group is <i>held</i> while it
+ * has an offset in a linked topic: its clients must wait, and nothing of it expires.
+ */
+public interface CopiedOffsets {
+    /**
+     * Puts copies in order.
+     *
+     * @param term the term of the registry's leader that made the copy
+     * @param round rises within a term
+     */
+    record Stamp(long term, long round) {
+        public boolean isBefore(Stamp other) {
+            return term != other.term ? term < other.term : round < other.round;
+        }
+    }
+
+    /**
+     * @param groupId the id of the partition's Raft group in this cluster
+     * @param offset the next offset to read
+     */
+    record Offset(String topic, int partition, long groupId, long offset, String metadata) {}
+
+    record Copy(String group, List<Offset> offsets) {}
+
+    /**
+     * Sets the offsets that the copies name, and leaves the others. Any node may call it. It answers once, for every
+     * group, after the commits. A refusal may have left a part of the offsets stored; repeating a copy does no harm.
+     *
+     * <p>A group refuses as FENCED if it has a higher stamp, and as GROUP_CONFLICT if clients have used it here.
+     */
+    void copy(Stamp stamp, List<Copy> copies, Consumer<Map<String, Result<Boolean>>> answer);
+
+    /**
+     * Call it once, while the node's services are made. Until then no topic counts as linked.
+     *
+     * @param isLinkedTopic a live view of this node's registry; true until the topic's promotion has finished
+     */
+    void holdWhile(Predicate<String> isLinkedTopic);
+}
