@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.ChangeLinksCommand;
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterChange;
@@ -35,7 +37,9 @@ public sealed interface Change {
         RECOVER,
         ARCHIVE,
         RESTORE_TOPIC,
-        QUEUES
+        QUEUES,
+        LINKS,
+        LINK_TOPIC
     }
 
     Kind kind();
@@ -263,6 +267,26 @@ public sealed interface Change {
 
         public AlterTopic {
             added = added.stream().map(List::copyOf).toList();
+        }
+    }
+
+    /** Creates or deletes a link, or advances its topics. */
+    record Links(ChangeLinksCommand command) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.LINKS;
+        }
+    }
+
+    /**
+     * A link's change of its topic.
+     *
+     * @param change a {@link CreateTopic} or an {@link AlterTopic}
+     */
+    record LinkTopic(StoredLinkedTopic linked, Change change) implements Change {
+        @Override
+        public Kind kind() {
+            return Kind.LINK_TOPIC;
         }
     }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.LinkTopicCommand;
 import io.quorate.internal.v1.AddNodeCommand;
 import io.quorate.internal.v1.AdmitNodeCommand;
 import io.quorate.internal.v1.AlterSettingsCommand;
@@ -115,6 +116,15 @@ public final class MetadataCodec {
                         .setNowMs(step.nowMillis()));
             }
             case QUEUES -> command.setChangeQueues(DefinitionCodec.encode(((Change.Queues) change).change()));
+            case LINKS -> command.setChangeLinks(((Change.Links) change).command());
+            case LINK_TOPIC -> {
+                Change.LinkTopic link = (Change.LinkTopic) change;
+                LinkTopicCommand.Builder fields = LinkTopicCommand.newBuilder().setLinked(link.linked());
+                yield command.setLinkTopic(
+                        link.change() instanceof Change.CreateTopic create
+                                ? fields.setCreation(creation(create))
+                                : fields.setAlteration(alteration((Change.AlterTopic) link.change())));
+            }
             case RECOVER -> command.setRecover(recovery((Change.Recover) change));
             case ARCHIVE -> command.setArchive(((Change.Archive) change).state());
             case CREATE_TOPIC -> command.setCreateTopic(creation((Change.CreateTopic) change));
@@ -179,6 +189,16 @@ public final class MetadataCodec {
                 command.getReplicationFactor(),
                 RegistryCodec.readSettings(command, command.getSettingsList()).applyTo(TopicSettings.DEFAULT),
                 nodes(command.getPlacementsList()));
+    }
+
+    private static Change.AlterTopic alteration(AlterTopicCommand command) {
+        return new Change.AlterTopic(
+                command.getTopic(),
+                command.getGroupId(),
+                RegistryCodec.readSettings(command, command.getSettingsList()),
+                command.getPartitionsBefore(),
+                nodes(command.getAddedList()),
+                command.getReplicationFactor());
     }
 
     private static AlterTopicCommand.Builder alteration(Change.AlterTopic alter) {
@@ -274,15 +294,14 @@ public final class MetadataCodec {
                         command.getDeleteTopic().getTopic(),
                         command.getDeleteTopic().getGroupId(),
                         endsOf(command.getDeleteTopic().getEndsList()));
-            case ALTER_TOPIC ->
-                new Change.AlterTopic(
-                        command.getAlterTopic().getTopic(),
-                        command.getAlterTopic().getGroupId(),
-                        RegistryCodec.readSettings(
-                                command.getAlterTopic(), command.getAlterTopic().getSettingsList()),
-                        command.getAlterTopic().getPartitionsBefore(),
-                        nodes(command.getAlterTopic().getAddedList()),
-                        command.getAlterTopic().getReplicationFactor());
+            case ALTER_TOPIC -> alteration(command.getAlterTopic());
+            case CHANGE_LINKS -> new Change.Links(command.getChangeLinks());
+            case LINK_TOPIC -> {
+                LinkTopicCommand link = command.getLinkTopic();
+                yield new Change.LinkTopic(
+                        link.getLinked(),
+                        link.hasCreation() ? creation(link.getCreation()) : alteration(link.getAlteration()));
+            }
             case COMMAND_NOT_SET ->
                 throw new IllegalArgumentException(
                         "metadata command of a kind that this release does not know; a newer one wrote it");

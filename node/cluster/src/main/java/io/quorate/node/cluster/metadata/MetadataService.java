@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterSettings;
@@ -334,6 +335,23 @@ public final class MetadataService implements ReplicaListener {
                 .ifPresentOrElse(
                         why -> answer.accept(new Outcome.Refused(why)),
                         () -> propose(new Change.Queues(change), answer));
+    }
+
+    /** Goes on only on the leader, when its registry has every acknowledged change and all nodes know links. */
+    public void whenAbleToLink(Consumer<Refusal> refused, Runnable then) {
+        whyNotLeading()
+                .or(() -> features.whyNotOn(Feature.LINKS, "links"))
+                .ifPresentOrElse(refused, () -> whenUpToDate(refused, then));
+    }
+
+    /** Only after {@link #whenAbleToLink}, or for a link that exists. */
+    public void changeLinks(ChangeLinksCommand command, Consumer<Result<Boolean>> answer) {
+        propose(
+                new Change.Links(command),
+                outcome -> answer.accept(
+                        outcome instanceof Outcome.Refused refused
+                                ? new Result.Refused<>(refused.refusal())
+                                : new Result.Ok<>(true)));
     }
 
     /** Answers whether the change is applied. */

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.Breaks;
@@ -43,7 +46,7 @@ import java.util.TreeSet;
  * The registry of nodes, topics, placements and users. Its state depends only on the metadata group's log.
  *
  * <p>This class holds the state, answers queries, and passes each change to its part: {@link NodeTable}, {@link TopicRules},
- * {@link AccessState}, {@link QueueCatalog} or {@link Maintenance}.
+ * {@link AccessState}, {@link QueueCatalog}, {@link LinkTable} or {@link Maintenance}.
  *
  * <p>Invariant: each new partition gets a higher group id, so no id is used twice.
  */
@@ -76,6 +79,7 @@ public final class MetadataStateMachine implements StateMachine {
     private StoredArchive archive = StoredArchive.getDefaultInstance();
     private final Restores restores = new Restores();
     private final QueueCatalog queues = new QueueCatalog(this::groupIdsOf, this::nameOf, () -> access.namespaces());
+    private final LinkTable links = new LinkTable(topic -> groupIdsOf(topic).size());
     private long appliedTerm;
     private long nextGroupId = 1;
     private int partitions;
@@ -131,6 +135,10 @@ public final class MetadataStateMachine implements StateMachine {
 
     public QueueCatalog queues() {
         return queues;
+    }
+
+    public LinkTable links() {
+        return links;
     }
 
     private List<Long> groupIdsOf(String name) {
@@ -296,6 +304,8 @@ public final class MetadataStateMachine implements StateMachine {
         StoredArchive archived = archive;
         List<StoredRestore> restored = restores.all();
         List<QueueDefinition> allQueues = List.copyOf(queues.all());
+        List<StoredLink> allLinks = links.all();
+        List<StoredLinkedTopic> linkedTopics = links.topics();
         return () -> RegistryCodec.encode(
                 next,
                 level,
@@ -308,7 +318,9 @@ public final class MetadataStateMachine implements StateMachine {
                 drains,
                 archived,
                 restored,
-                allQueues);
+                allQueues,
+ allLinks,
+ linkedTopics);
     }
 
     /**
@@ -341,6 +353,10 @@ public final class MetadataStateMachine implements StateMachine {
                 restores.allIn(0),
                 queues.all().stream()
                         .map(queue -> queue.keeping(names::contains))
+                        .toList(),
+                links.all(),
+                links.topics().stream()
+                        .filter(linked -> names.contains(linked.getTopic()))
                         .toList());
     }
 
@@ -363,6 +379,7 @@ public final class MetadataStateMachine implements StateMachine {
         partitions = 0;
         registry.topics().forEach(this::put);
         queues.replaceAll(registry.queues());
+        links.replaceAll(registry.links(), registry.linkedTopics());
         nextGroupId = registry.nextGroupId();
 
         for (TopicState topic : before) {
@@ -402,7 +419,9 @@ public final class MetadataStateMachine implements StateMachine {
             }
             case CREATE_TOPIC -> topicRules.create((Change.CreateTopic) change, List.of());
             case RESTORE_TOPIC -> topicRules.restoreTopic((Change.RestoreTopic) change);
-            case ALTER_TOPIC -> topicRules.alter((Change.AlterTopic) change);
+            case ALTER_TOPIC -> topicRules.alter((Change.AlterTopic) change, false);
+            case LINK_TOPIC -> topicRules.linkTopic((Change.LinkTopic) change);
+            case LINKS -> topicRules.changeLinks(((Change.Links) change).command());
             case DELETE_TOPIC -> topicRules.delete((Change.DeleteTopic) change);
         };
     }
@@ -538,6 +557,7 @@ public final class MetadataStateMachine implements StateMachine {
     Outcome remove(TopicState topic) {
         topics.remove(topic.name());
         restores.remove(topic.name());
+        links.onTopicDeleted(topic.name());
         queues.onTopicDeleted(topic.name());
         index.remove(topic);
         onlyCopies.clear();

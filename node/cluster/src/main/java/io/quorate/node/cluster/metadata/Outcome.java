@@ -21,6 +21,8 @@ public sealed interface Outcome {
 
     record ArchiveChanged() implements Outcome {}
 
+    record LinksChanged() implements Outcome {}
+
     /** @param defined the queue that was created, altered or reset */
     record QueuesChanged(Optional<QueueDefinition> defined) implements Outcome {}
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -62,7 +64,9 @@ final class RegistryCodec {
             Maintenance maintenance,
             StoredArchive archive,
             List<StoredRestore> restores,
-            List<QueueDefinition> queues) {}
+            List<QueueDefinition> queues,
+            List<StoredLink> links,
+            List<StoredLinkedTopic> linkedTopics) {}
 
     /** A setting that has a field of its own, which every release reads. */
     private record OwnField(String name, TopicSetting<Long> setting) {}
@@ -86,13 +90,17 @@ final class RegistryCodec {
             Maintenance maintenance,
             StoredArchive archive,
             List<StoredRestore> restores,
-            List<QueueDefinition> queues) {
+            List<QueueDefinition> queues,
+            List<StoredLink> links,
+            List<StoredLinkedTopic> linkedTopics) {
         MetadataState.Builder state = MetadataState.newBuilder()
                 .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
                 .setFeatureLevel(featureLevel)
                 .setBeganWithCompaction(beganWithCompaction)
                 .setNextGroupId(nextGroupId)
                 .addAllRestores(restores)
+                .addAllLinks(links)
+                .addAllLinkedTopics(linkedTopics)
                 .addAllSettings(SettingsCodec.encode(settings));
         if (!maintenance.equals(Maintenance.NONE)) {
             state.setMaintenance(MaintenanceCodec.encode(maintenance));
@@ -197,7 +205,9 @@ final class RegistryCodec {
                 MaintenanceCodec.decode(state.getMaintenance()),
                 state.getArchive(),
                 state.getRestoresList(),
-                state.getQueuesList().stream().map(DefinitionCodec::decode).toList());
+                state.getQueuesList().stream().map(DefinitionCodec::decode).toList(),
+ state.getLinksList(),
+ state.getLinkedTopicsList());
     }
 
     private static TopicState decode(RegisteredTopic topic) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterSettings;
 import io.quorate.node.api.InternalTopic;
@@ -70,6 +71,21 @@ public final class TopicChanges {
         this.whyNotLeading = whyNotLeading;
         this.whenUpToDate = whenUpToDate;
         this.proposer = proposer;
+    }
+
+    /** The same requests, made by the link that copies this topic. Only for its creation and its alterations. */
+    public TopicChanges byLink(StoredLinkedTopic linked) {
+        return new TopicChanges(
+                registry,
+                reconciler,
+                features,
+                space,
+                maxTopicBatchBytes,
+                cluster,
+                hasArchive,
+                whyNotLeading,
+                whenUpToDate,
+                (change, answer) -> proposer.accept(new Change.LinkTopic(linked, change), answer));
     }
 
     /** See {@link io.quorate.node.api.NodeApi#createTopic}. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.internal.v1.ChangeLinksCommand;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -71,7 +73,30 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
         return outcome;
     }
 
-    Outcome alter(Change.AlterTopic alter) {
+    Outcome linkTopic(Change.LinkTopic change) {
+        LinkTable links = registry.links();
+        if (change.change() instanceof Change.AlterTopic alter) {
+            return links.whyNotAltered(change.linked())
+                    .<Outcome>map(Outcome.Refused::new)
+                    .orElseGet(() -> alter(alter, true));
+        }
+        Outcome outcome = links.whyNotAttached(change.linked())
+                .<Outcome>map(Outcome.Refused::new)
+                .orElseGet(() -> create((Change.CreateTopic) change.change(), List.of()));
+        if (outcome instanceof Outcome.TopicChanged created) {
+            links.attach(change.linked().toBuilder()
+                    .setGroupId(created.topic().firstGroupId())
+                    .build());
+        }
+        return outcome;
+    }
+
+    Outcome changeLinks(ChangeLinksCommand command) {
+        return registry.links().apply(command).<Outcome>map(Outcome.Refused::new).orElseGet(Outcome.LinksChanged::new);
+    }
+
+    /** @param isByLink only its link adds partitions to a topic that is copied */
+    Outcome alter(Change.AlterTopic alter, boolean isByLink) {
         TopicState topic = registry.topics().get(alter.topic());
         if (topic == null) {
             return new Outcome.Refused(PartitionRefusals.unknownTopic(alter.topic()));
@@ -90,6 +115,7 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                         ? Optional.empty()
                         : registry.restores()
                                 .whyNotServed(topic.name())
+                                .or(() -> isByLink ? Optional.empty() : registry.links().whyNotWritable(topic.name()))
                                 .map(why -> Refusal.of(Reason.CHANGE_REFUSED, why.message())))
                 .or(() -> limits.tooManyPartitions(count, added.size()))
                 .or(() -> registry.queues().whyNotAdded(topic.name(), added.size()))

@@ -29,6 +29,13 @@ record PartitionLookup(NodeContext node, RequestGate gate, int cluster) {
         return find(partition, TopicName.checkChangeable(partition.topic()));
     }
 
+    /** For appends and trims, which a link keeps to itself. */
+    Result<GroupName> forChange(TopicPartition partition) {
+        Result<GroupName> found = forWrite(partition);
+        Optional<Refusal> linked = node.registry().links().whyNotWritable(partition.topic());
+        return linked.isPresent() && found instanceof Result.Ok ? new Result.Refused<>(linked.get()) : found;
+    }
+
     /** For the nodes' own records in an internal topic. */
     Result<GroupName> forInternalWrite(TopicPartition partition) {
         return find(partition, Optional.empty());

@@ -99,14 +99,14 @@ public final class RequestRouter implements NodeApi {
     @Override
     public Result<AppendTarget> openAppend(TopicPartition partition, OptionalLong generation) {
         return requests.answered(
-                gate.guarded(() -> lookup.forWrite(partition).flatMap(name -> openObserved(name, generation, null))));
+                gate.guarded(() -> lookup.forChange(partition).flatMap(name -> openObserved(name, generation, null))));
     }
 
     @Override
     public Result<AppendTarget> openAppend(
             TopicPartition partition, OptionalLong generation, TransactionRef transaction) {
         return requests.answered(gate.guarded(
-                () -> lookup.forWrite(partition).flatMap(name -> TransactionRefusals.checkName(transaction.name())
+                () -> lookup.forChange(partition).flatMap(name -> TransactionRefusals.checkName(transaction.name())
                         .<Result<AppendTarget>>map(Result.Refused::new)
                         .orElseGet(() -> openObserved(name, generation, transaction)))));
     }
@@ -197,7 +197,7 @@ public final class RequestRouter implements NodeApi {
     @Override
     public void trim(TopicPartition partition, long offset, Consumer<Result<Marks>> answer) {
         ask(
-                gate.guarded(() -> lookup.forWrite(partition)),
+                gate.guarded(() -> lookup.forChange(partition)),
                 answer,
                 (name, done) -> partitions.trim(name, offset, done));
     }

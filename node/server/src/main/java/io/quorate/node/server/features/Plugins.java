@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server.features;
 
+import io.quorate.node.links.source.LinkSources;
+import io.quorate.node.links.rpc.LinksPlugin;
 import io.quorate.node.api.TransactionSettings;
 import io.quorate.node.archive.rpc.ArchivePlugin;
 import io.quorate.node.cluster.diagnosis.FeatureDiagnosis;
@@ -27,6 +29,13 @@ public final class Plugins {
                 new QueueLimits(maxRows, QueueLimits.DEFAULT.tuning()));
     }
 
+    /** The same features, whose links call these sources. */
+    public static List<Plugin> calling(LinkSources sources, List<Plugin> plugins) {
+        return plugins.stream()
+                .map(plugin -> plugin instanceof LinksPlugin ? new LinksPlugin(sources) : plugin)
+                .toList();
+    }
+
     public static List<Plugin> with(GroupSettings groups, TransactionSettings transactions) {
         return with(groups, transactions, QueueLimits.DEFAULT);
     }
@@ -36,6 +45,7 @@ public final class Plugins {
                 new GroupsPlugin(groups),
                 new TransactionsPlugin(transactions),
                 new QueuesPlugin(queues),
-                new ArchivePlugin());
+                new ArchivePlugin(),
+ new LinksPlugin(LinkSources.NONE));
     }
 }

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.api;
+
+import io.quorate.node.door.access.Action;
+import static io.quorate.node.door.access.Action.administrative;
+import static io.quorate.node.door.access.Action.on;
+
+/**
+ * The actions on links. All need the right to alter the cluster: a link uses the nodes' own login at its source, and its description
+ * names the topics and groups of all teams.
+ */
+public final class LinkActions {
+    public static final Action DESCRIBE = administrative("DescribeLink");
+    public static final Action LIST = administrative("ListLinks");
+
+    private LinkActions() {}
+
+    public static Action create(String link, boolean dryRun) {
+        return audited("CreateLink", link, dryRun);
+    }
+
+    public static Action promote(String link, boolean dryRun) {
+        return audited("PromoteLink", link, dryRun);
+    }
+
+    public static Action delete(String link) {
+        return audited("DeleteLink", link, false);
+    }
+
+    private static Action audited(String name, String link, boolean dryRun) {
+        return dryRun ? administrative(name) : on("link", link, administrative(name));
+    }
+}

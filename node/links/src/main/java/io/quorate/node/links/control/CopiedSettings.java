@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.control;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import java.util.TreeMap;
+
+/**
+ * Translates the settings of a source's topic that have an effect here. All are given, because the defaults of the two clusters
+ * differ. Tiering and replication are each side's own matter.
+ */
+final class CopiedSettings {
+    private static final List<TopicSetting<?>> OF_EQUAL_MEANING = List.of(
+            TopicSetting.MIN_COMPACTION_LAG_MS,
+            TopicSetting.MAX_COMPACTION_LAG_MS,
+            TopicSetting.DELETE_RETENTION_MS,
+            TopicSetting.MIN_CLEANABLE_DIRTY_RATIO,
+            TopicSetting.SEGMENT_BYTES,
+            TopicSetting.SEGMENT_MS,
+            TopicSetting.MESSAGE_TIMESTAMP_TYPE);
+
+    private CopiedSettings() {}
+
+    static Result<TopicSettings.Change> of(Map<String, String> source) {
+        String policy = source.get(TopicSetting.CLEANUP_POLICY.name());
+        if (policy == null || !TopicSettings.RETENTION.stream().allMatch(limit -> source.containsKey(limit.name()))) {
+            // This cluster's defaults could delete records that the source keeps.
+            return new Result.Refused<>(Refusal.of(
+                    Reason.SOURCE_UNAVAILABLE,
+                    "the source does not tell its cleanup.policy and retention; allow the login to describe its configuration"));
+        }
+        Map<String, String> texts = new TreeMap<>();
+        texts.put(TopicSetting.CLEANUP_POLICY.name(), policy.isBlank() ? TopicSettings.NO_ITEMS : policy);
+        texts.put(TopicSetting.COMPACTION.name(), policy.contains("compact") ? "on" : "off");
+        OF_EQUAL_MEANING.stream()
+                .map(TopicSetting::name)
+                .filter(source::containsKey)
+                .forEach(name -> texts.put(name, source.getOrDefault(name, "")));
+        for (TopicSetting<Long> limit : TopicSettings.RETENTION) {
+            String text = source.getOrDefault(limit.name(), "");
+            // Kafka's 0 keeps nothing, and ours lifts the limit.
+            texts.put(limit.name(), text.startsWith("-") ? TopicSettings.NO_LIMIT : text.equals("0") ? TopicSettings.OF_KAFKA + text : text);
+        }
+        Optional.ofNullable(source.get("max.message.bytes"))
+                .ifPresent(text -> texts.put(TopicSetting.MAX_BATCH_BYTES.name(), TopicSettings.OF_KAFKA + text));
+        return TopicSettings.Change.NONE.with(texts);
+    }
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.control;
+
+import java.util.ArrayList;
+import java.util.stream.Collectors;
+import java.util.function.Consumer;
+import io.quorate.internal.v1.CopyReport;
+import io.quorate.internal.v1.CopyReportRequest;
+import io.quorate.node.links.source.SourceCalls.Ends;
+import java.util.stream.IntStream;
+import java.util.List;
+import java.util.Map;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.raft.log.NodeId;
+import java.util.Optional;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.links.copy.PartitionReport;
+import io.quorate.node.cluster.ask.ProtobufKind;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import java.util.function.ToLongFunction;
+import io.quorate.node.cluster.metadata.TopicState;
+import java.util.TreeMap;
+
+/**
+ * The state of a link's partitions here, as their leaders have just reported it. Event loop only.
+ *
+ * @param reports by group id; a partition without a leader is missing
+ */
+public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> reports) {
+    public static final ProtobufKind<CopyReportRequest, CopyReport> REPORT =
+            new ProtobufKind<>(61, CopyReportRequest.parser(), CopyReport.parser());
+
+    /** One partition of a linked topic. */
+    record Copy(Partition partition, long groupId, Optional<PartitionReport> report) {
+        boolean isHalted() {
+            return report.filter(PartitionReport::isHalted).isPresent();
+        }
+
+        /** Whether it has all before this offset of the source's present history. */
+        boolean hasReached(long offset) {
+            return report.filter(found -> found.isChecked() && found.nextOffset() >= offset)
+                    .isPresent();
+        }
+
+        long nextOffset() {
+            return report.map(PartitionReport::nextOffset).orElse(0L);
+        }
+
+        Optional<String> trouble() {
+            return report.isEmpty()
+                    ? Optional.of("its leader here has not reported; `quorate explain` tells why")
+                    : report.filter(found -> !found.trouble().isEmpty())
+                            .map(found -> found.trouble()
+                                    + (found.isHalted()
+                                            ? "; delete the topic here to copy it anew, or promote it with --accept-differences"
+                                            : ""));
+        }
+    }
+
+    /** Asks all nodes that are up. The answer comes in a later turn. */
+    static void ask(NodeContext node, String link, Consumer<Copies> then) {
+        List<NodeId> up = node.metadata().members().stream()
+                .filter(member -> !member.equals(node.self()) && node.peers().isUp(member))
+                .collect(Collectors.toCollection(ArrayList::new));
+        up.add(node.self());
+        Map<Long, PartitionReport> reports = new TreeMap<>();
+        int[] open = {up.size()};
+        CopyReportRequest request = CopyReportRequest.newBuilder().setLink(link).build();
+        up.forEach(asked -> node.questions().askWhileConnected(asked, REPORT.question(request), result -> {
+            result.ifOkOrElse(
+                    report -> PartitionReport.decode(report)
+                            .forEach(each -> reports.merge(
+                                    each.groupId(),
+                                    each,
+                                    (one, other) -> one.generation() >= other.generation() ? one : other)),
+                    silent -> {});
+            if (--open[0] == 0) {
+                node.loop().execute(() -> then.accept(new Copies(node.registry(), reports)));
+            }
+        }));
+    }
+
+    /** By number; empty if the topic was deleted. */
+    List<Copy> of(StoredLinkedTopic topic) {
+        List<TopicState.PartitionState> partitions = registry.topic(topic.getTopic())
+                .map(TopicState::partitions)
+                .filter(all -> all.get(0).groupId() == topic.getGroupId())
+                .orElse(List.of());
+        return IntStream.range(0, partitions.size())
+                .mapToObj(number -> {
+                    long groupId = partitions.get(number).groupId();
+                    return new Copy(new Partition(topic.getTopic(), number), groupId, Optional.ofNullable(reports.get(groupId)));
+                })
+                .toList();
+    }
+
+    boolean isHalted(StoredLinkedTopic topic) {
+        return of(topic).stream().anyMatch(Copy::isHalted);
+    }
+
+    /** Whether the topic has all partitions of the source, and each has reached this end. */
+    boolean hasReached(StoredLinkedTopic topic, SourceState source, ToLongFunction<Ends> end) {
+        List<Copy> own = of(topic);
+        return source.topic(topic).filter(found -> found.partitions().size() == own.size()).isPresent()
+                && own.stream().allMatch(copy -> source.knownEnds(copy.partition())
+                        .filter(ends -> copy.hasReached(end.applyAsLong(ends)))
+                        .isPresent());
+    }
+}

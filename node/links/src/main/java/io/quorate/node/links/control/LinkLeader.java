@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.control;
+
+import io.quorate.internal.v1.ChangeLinksCommand;
+import java.util.function.Consumer;
+import io.quorate.node.groups.api.CopiedOffsets;
+import java.util.EnumSet;
+import io.quorate.v1.LinkDescription;
+import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.v1.LinkedTopic;
+import java.util.List;
+import io.quorate.node.cluster.service.NodeContext;
+import java.util.Optional;
+import io.quorate.node.links.copy.PartitionReport;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import java.util.Set;
+import io.quorate.node.text.ShellWords;
+import io.quorate.node.links.source.Source;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import java.util.function.Supplier;
+import java.util.concurrent.TimeUnit;
+
+/** The work for one link during one leadership of the registry. It keeps nothing that the next leader would need. Event loop only. */
+public final class LinkLeader {
+    /** A link whose time is older than this is behind. */
+    private static final long BEHIND_MILLIS = 60_000;
+
+    private static final long RETRY_MILLIS = 500;
+
+    private final NodeContext node;
+    private final StoredLink created;
+    private final Source source;
+    private final CopiedOffsets coordinators;
+    private final Supplier<CopiedOffsets.Stamp> stamps;
+    private final LinkStatus status;
+    private final Tombstones tombstones;
+    private final long sinceMillis;
+
+    /** The answer to the promotion that is under way, if any. */
+    private Optional<Consumer<Result<PromoteLinkResponse>>> promoting = Optional.empty();
+
+    private boolean isFinishing;
+    private boolean isStopped;
+
+    /** @param stamps each is higher than all before it */
+    public LinkLeader(
+            NodeContext node, StoredLink link, Source source, CopiedOffsets coordinators, Supplier<CopiedOffsets.Stamp> stamps) {
+        this.node = node;
+        this.created = link;
+        this.source = source;
+        this.coordinators = coordinators;
+        this.stamps = stamps;
+        this.status = new LinkStatus(node);
+        this.tombstones = new Tombstones(node);
+        this.sinceMillis = node.time().millis();
+    }
+
+    public void start() {
+        new Rounds(this).begin();
+    }
+
+    public void stop() {
+        isStopped = true;
+        node.warnings().clear(subject());
+        endPromotion(new Result.Refused<>(Refusal.of(Reason.LEADERSHIP_LOST, "the metadata has another leader now; repeat the promotion")));
+    }
+
+    public LinkDescription describe() {
+        return status.describe(link(), topics());
+    }
+
+    public void promote(PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
+        if (promoting.isPresent()) {
+            answer.accept(new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another promotion of this link is being checked")
+                    .retryAfter(RETRY_MILLIS)));
+            return;
+        }
+        promoting = Optional.of(answer);
+        new Promotion(this, request, this::endPromotion).start();
+    }
+
+    private void endPromotion(Result<PromoteLinkResponse> result) {
+        Optional<Consumer<Result<PromoteLinkResponse>>> answer = promoting;
+        promoting = Optional.empty();
+        answer.ifPresent(waiting -> waiting.accept(result));
+    }
+
+    /** Ends the promotions whose partitions all take appends. It needs no source. Call it several times a second. */
+    public void finishPromotions() {
+        if (isFinishing || topics().stream().noneMatch(topic -> topic.getStage() == Stage.STAGE_PROMOTING)) {
+            return;
+        }
+        isFinishing = true;
+        askCopies(copies -> advance(
+                topics().stream()
+                        .filter(topic -> topic.getStage() == Stage.STAGE_PROMOTING)
+                        .filter(topic -> copies.of(topic).stream()
+                                .limit(topic.getEndOffsetsCount())
+                                .allMatch(copy -> copy.report().filter(PartitionReport::isReleased).isPresent()))
+                        .map(topic -> topic.toBuilder().setStage(Stage.STAGE_PROMOTED).build())
+                        .toList(),
+                result -> isFinishing = false));
+    }
+
+    /** Keeps the warning in the cluster's status current. */
+    public void warn() {
+        LinkDescription now = describe();
+        Set<LinkedTopic.State> states = EnumSet.noneOf(LinkedTopic.State.class);
+        now.getTopicsList().forEach(topic -> states.add(topic.getState()));
+        boolean isCopying = states.contains(LinkedTopic.State.STATE_COPYING) || states.contains(LinkedTopic.State.STATE_FOLLOWING);
+        String why = "";
+        if (states.contains(LinkedTopic.State.STATE_HALTED)) {
+            why = "has halted topics";
+        } else if (isCopying && node.time().millis() - Math.max(sinceMillis, now.getCopiedUntilMs()) > BEHIND_MILLIS) {
+            why = "is more than a minute behind its source";
+        } else if (now.getTopicsList().stream().anyMatch(LinkLeader::isWrittenAtSource)) {
+            why = "has promoted topics that still get records at the source";
+        }
+        if (why.isEmpty()) {
+            node.warnings().clear(subject());
+        } else {
+            node.warnings().raise(subject(), "link \"" + now.getName() + "\" " + why + "; `quorate link describe " + ShellWords.name(now.getName()) + "` tells more");
+        }
+    }
+
+    private static boolean isWrittenAtSource(LinkedTopic topic) {
+        return topic.getState() == LinkedTopic.State.STATE_PROMOTED
+                && topic.getPartitionsList().stream().anyMatch(each -> each.getSourceNextOffset() > each.getNextOffset());
+    }
+
+    private String subject() {
+        return "link " + created.getName();
+    }
+
+    // ---- for rounds and promotions. No answer comes after the end of the leadership.
+
+    NodeContext node() {
+        return node;
+    }
+
+    LinkStatus status() {
+        return status;
+    }
+
+    Tombstones tombstones() {
+        return tombstones;
+    }
+
+    CopiedOffsets coordinators() {
+        return coordinators;
+    }
+
+    CopiedOffsets.Stamp nextStamp() {
+        return stamps.get();
+    }
+
+    private StoredLink link() {
+        return node.registry().links().find(created.getName()) instanceof Result.Ok<StoredLink> found ? found.value() : created;
+    }
+
+    List<StoredLinkedTopic> topics() {
+        return node.registry().links().topicsOf(created.getName());
+    }
+
+    List<StoredLinkedTopic> copiedTopics() {
+        return topics().stream().filter(LinkTable::isCopied).toList();
+    }
+
+    void sync(Consumer<Result<List<String>>> then) {
+        new TopicSync(node, source).run(link(), noting(status::onSynced, then));
+    }
+
+    void readSource(Consumer<Result<SourceState>> then) {
+        SourceState.read(node, source, link(), noting(status::onSource, then));
+    }
+
+    void askCopies(Consumer<Copies> then) {
+        Copies.ask(node, created.getName(), noting(copies -> status.onCopies(copies, copiedTopics()), then));
+    }
+
+    void advance(List<StoredLinkedTopic> topics, Consumer<Result<Boolean>> then) {
+        if (isStopped) {
+            return;
+        }
+        if (topics.isEmpty()) {
+            then.accept(new Result.Ok<>(true));
+            return;
+        }
+        ChangeLinksCommand.Builder command = ChangeLinksCommand.newBuilder();
+        command.getAdvanceBuilder().addAllTopics(topics);
+        node.metadata().changeLinks(command.build(), noting(result -> {}, then));
+    }
+
+    void after(long millis, Runnable then) {
+        node.loop().schedule(TimeUnit.MILLISECONDS.toNanos(millis), () -> {
+            if (!isStopped) {
+                then.run();
+            }
+        });
+    }
+
+    private <T> Consumer<T> noting(Consumer<T> note, Consumer<T> then) {
+        return value -> {
+            if (!isStopped) {
+                note.accept(value);
+                then.accept(value);
+            }
+        };
+    }
+}

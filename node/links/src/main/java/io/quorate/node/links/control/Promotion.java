@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.control;
+
+import java.util.function.Consumer;
+import io.quorate.node.links.source.SourceCalls.Ends;
+import io.quorate.node.links.source.SourceCalls.Group;
+import io.quorate.node.cluster.link.LinkTable;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import java.util.Set;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * One attempt to promote topics. It reads the source twice, and demands that nothing has moved, that nothing is open, and that
+ * the copy has it all. It then stores the groups, and one entry of the registry decides. The leaders of the partitions do the
+ * rest; see {@link io.quorate.node.links.copy.Releases}. Event loop only.
+ */
+final class Promotion {
+    /** The source must stand still for this long. */
+    private static final long QUIET_MILLIS = 1_000;
+
+    private static final String IF_ACCEPTED =
+            "; `quorate link verify` shows the differences, and --accept-differences accepts them";
+
+    private final LinkLeader leader;
+    private final PromoteLinkRequest request;
+    private final Consumer<Result<PromoteLinkResponse>> answer;
+    private final Sentences obstacles = new Sentences();
+
+    Promotion(LinkLeader leader, PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
+        this.leader = leader;
+        this.request = request;
+        this.answer = answer;
+    }
+
+    /** Answers without the source if the promotion is decided. */
+    void start() {
+        if (!named().isEmpty() && open().isEmpty()) {
+            respond();
+            return;
+        }
+        leader.sync(synced -> synced.orRefuse(answer, problems -> {
+            problems.stream().filter(this::concerns).forEach(obstacles::add);
+            if (whyUnknown().isPresent()) {
+                answer.accept(new Result.Refused<>(whyUnknown().orElseThrow()));
+                return;
+            }
+            leader.readSource(read -> read.orRefuse(answer, first -> leader.after(QUIET_MILLIS, () -> leader.readSource(
+                    again -> again.orRefuse(answer, second -> leader.askCopies(copies -> decide(first, second, copies)))))));
+        }));
+    }
+
+    private boolean concerns(String problem) {
+        return request.getTopicsList().isEmpty()
+                || request.getTopicsList().stream().anyMatch(topic -> problem.startsWith("topic \"" + topic + "\""));
+    }
+
+    /** Empty if a name is unknown. */
+    private List<StoredLinkedTopic> named() {
+        return whyUnknown().isPresent()
+                ? List.of()
+                : leader.topics().stream()
+                        .filter(topic -> request.getTopicsList().isEmpty() || request.getTopicsList().contains(topic.getTopic()))
+                        .toList();
+    }
+
+    private List<StoredLinkedTopic> open() {
+        return named().stream().filter(LinkTable::isCopied).toList();
+    }
+
+    private Optional<Refusal> whyUnknown() {
+        Set<String> known = new TreeSet<>(leader.topics().stream().map(StoredLinkedTopic::getTopic).toList());
+        return request.getTopicsList().stream()
+                .filter(topic -> !known.contains(topic))
+                .findFirst()
+                .map(topic -> Refusal.of(
+                                Reason.UNKNOWN_TOPIC,
+                                "link \"" + request.getLink() + "\" has no topic \"" + topic + "\"; `quorate link describe` lists them")
+                        .with("topic", topic));
+    }
+
+    private void decide(SourceState first, SourceState second, Copies copies) {
+        List<StoredLinkedTopic> open = open();
+        List<StoredLinkedTopic> promoted =
+                open.stream().map(topic -> promoted(topic, first, second, copies)).toList();
+        checkGroups(open, first, second);
+        if (!obstacles.isEmpty() || request.getDryRun()) {
+            respond();
+            return;
+        }
+        // A new instance knows no stored offset, so it sends them all.
+        new GroupCopies(leader.coordinators()).copy(leader.nextStamp(), second, open, copies, troubles -> {
+            troubles.forEach(obstacles::add);
+            if (obstacles.isEmpty()) {
+                leader.advance(promoted, result -> result.orRefuse(answer, decided -> respond()));
+            } else {
+                respond();
+            }
+        });
+    }
+
+    /** Notes the topic's obstacles, and returns its record for the case that there are none. */
+    private StoredLinkedTopic promoted(StoredLinkedTopic topic, SourceState first, SourceState second, Copies copies) {
+        List<Copies.Copy> own = copies.of(topic);
+        boolean isGone = second.topic(topic).isEmpty();
+        if (second.topic(topic).filter(found -> found.partitions().size() > own.size()).isPresent()) {
+            obstacles.add("topic \"" + topic.getTopic() + "\" has more partitions at the source; try again");
+        }
+        StoredLinkedTopic checked = copies.hasReached(topic, second, Ends::highWatermark)
+                ? leader.tombstones().onComplete(topic, second.startMillis())
+                : topic;
+        if (checked.getMayLackTombstones() && !request.getAcceptDifferences()) {
+            obstacles.add(Tombstones.warning(topic) + IF_ACCEPTED);
+        }
+        StoredLinkedTopic.Builder promoted = checked.toBuilder().setStage(Stage.STAGE_PROMOTING);
+        for (Copies.Copy copy : own) {
+            Optional<Ends> ends = second.knownEnds(copy.partition()).filter(any -> !isGone);
+            whyNotStill(copy, isGone, first, second)
+                    .or(() -> whyNotEqual(copy, ends))
+                    .ifPresent(why -> obstacles.add(copy.partition(), why));
+            // A position that an application has stored must never meet another record here.
+            promoted.addEndOffsets(Math.max(copy.nextOffset(), ends.map(Ends::highWatermark).orElse(0L)));
+        }
+        return promoted.build();
+    }
+
+    private static Optional<String> whyNotStill(Copies.Copy copy, boolean isGone, SourceState first, SourceState second) {
+        if (isGone) {
+            return Optional.empty();
+        }
+        Result<Optional<String>> why = first.endsOf(copy.partition())
+                .flatMap(before -> second.endsOf(copy.partition()).map(now -> {
+                    if (now.stableOffset() < now.highWatermark()) {
+                        return Optional.of("a transaction is open at the source; let its producer finish, or abort it there");
+                    }
+                    return now.highWatermark() == before.highWatermark()
+                            ? Optional.empty()
+                            : Optional.of("the source still gets records; stop its producers");
+                }));
+        return why instanceof Result.Refused<Optional<String>> unknown
+                ? Optional.of(unknown.refusal().message())
+                : ((Result.Ok<Optional<String>>) why).value();
+    }
+
+    private Optional<String> whyNotEqual(Copies.Copy copy, Optional<Ends> ends) {
+        if (copy.isHalted()) {
+            return copy.trouble().filter(any -> !request.getAcceptDifferences());
+        }
+        if (ends.filter(known -> copy.hasReached(known.highWatermark()) && copy.nextOffset() == known.highWatermark()).isEmpty()) {
+            return copy.trouble().or(() -> Optional.of("the copy has not reached the end of the source yet"));
+        }
+        return copy.report()
+                .filter(report -> report.missedOffsets() > 0 && !request.getAcceptDifferences())
+                .map(report -> LinkStatus.MISSED + "; --accept-differences accepts that");
+    }
+
+    private void checkGroups(List<StoredLinkedTopic> open, SourceState first, SourceState second) {
+        Set<String> names = new TreeSet<>(open.stream().map(StoredLinkedTopic::getTopic).toList());
+        Map<String, Group> before = new TreeMap<>();
+        first.groups().forEach(group -> before.put(group.name(), group));
+        for (Group group : second.groups()) {
+            Set<String> others = new TreeSet<>();
+            group.positions().keySet().forEach(partition -> others.add(partition.topic()));
+            if (!others.removeAll(names)) {
+                continue;
+            }
+            String subject = "group \"" + group.name() + "\" ";
+            if (group.hasMembers() || !group.equals(before.get(group.name()))) {
+                obstacles.add(subject + "is active at the source; stop its consumers");
+            } else if (!others.isEmpty()) {
+                obstacles.add(subject + "also reads " + others + "; promote those topics too, or delete its offsets in them at the source");
+            }
+        }
+    }
+
+    private void respond() {
+        List<StoredLinkedTopic> named = named();
+        answer.accept(new Result.Ok<>(PromoteLinkResponse.newBuilder()
+                .addAllTopics(named.stream().map(StoredLinkedTopic::getTopic).toList())
+                .addAllObstacles(obstacles.toList())
+                .setDone(obstacles.isEmpty() && named.stream().allMatch(topic -> topic.getStage() == Stage.STAGE_PROMOTED))
+                .build()));
+    }
+}

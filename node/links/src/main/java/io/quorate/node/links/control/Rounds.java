@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.control;
+
+import java.util.ArrayList;
+import io.quorate.node.groups.api.CopiedOffsets;
+import io.quorate.node.links.source.SourceCalls.Ends;
+import java.util.List;
+import io.quorate.node.cluster.service.NodeContext;
+import java.util.Optional;
+import io.quorate.node.api.Result;
+import java.util.Set;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import java.util.concurrent.TimeUnit;
+import java.util.TreeSet;
+
+/**
+ * Finds out until when a link has copied, and copies its groups. A round has three steps:
+ *
+ * <ol>
+ *   <li>It reads the {@link SourceState}: first the groups, and then the ends.
+ *   <li>It waits until all topics have reached those ends. First copies and halted topics are exempt.
+ *   <li>It stores the groups' offsets.
+ * </ol>
+ *
+ * <p>The link has then copied until the start of that round. Now and then a round begins with a {@link TopicSync}. Event loop only.
+ */
+final class Rounds {
+    private static final long ROUND_MILLIS = 1_000;
+    private static final long POLL_MILLIS = 100;
+    private static final long SYNC_MILLIS = 30_000;
+
+    /** A round that waits reads the source again after this long. */
+    private static final long REREAD_MILLIS = 5_000;
+
+    private final LinkLeader leader;
+    private final NodeContext node;
+    private final GroupCopies groups;
+    private final LinkStatus status;
+
+    private long syncedNanos;
+    private boolean isSyncDue = true;
+
+    Rounds(LinkLeader leader) {
+        this.leader = leader;
+        this.node = leader.node();
+        this.groups = new GroupCopies(leader.coordinators());
+        this.status = leader.status();
+    }
+
+    void begin() {
+        syncIfDue(() -> {
+            CopiedOffsets.Stamp stamp = leader.nextStamp();
+            long startNanos = nowNanos();
+            Optional<SourceState> before = status.source();
+            leader.readSource(result -> result.ifOkOrElse(
+                    source -> await(new Round(stamp, startNanos, before), source, startNanos),
+                    refusal -> leader.askCopies(copies -> end(startNanos))));
+        });
+    }
+
+    /** @param before the state that the last round has read */
+    private record Round(CopiedOffsets.Stamp stamp, long startNanos, Optional<SourceState> before) {}
+
+    private void syncIfDue(Runnable then) {
+        if (!isSyncDue && millisSince(syncedNanos) < SYNC_MILLIS) {
+            then.run();
+            return;
+        }
+        leader.sync(result -> {
+            isSyncDue = result instanceof Result.Refused;
+            syncedNanos = nowNanos();
+            groups.forget();
+            then.run();
+        });
+    }
+
+    private void await(Round round, SourceState source, long readNanos) {
+        leader.askCopies(copies -> {
+            List<StoredLinkedTopic> awaited = leader.copiedTopics().stream()
+                    .filter(topic -> topic.getStage() == Stage.STAGE_FOLLOWING && !copies.isHalted(topic))
+                    .filter(topic -> !copies.hasReached(topic, source, Ends::highWatermark))
+                    .toList();
+            status.onAwaited(awaited, source, millisSince(round.startNanos()));
+            if (awaited.isEmpty()) {
+                store(round, source, copies);
+            } else if (awaited.stream().anyMatch(topic -> !isReachable(topic, source, copies))) {
+                isSyncDue |= awaited.stream().anyMatch(topic -> source.topic(topic).stream()
+                        .anyMatch(found -> found.partitions().size() > copies.of(topic).size()));
+                end(round.startNanos());
+            } else if (millisSince(readNanos) < REREAD_MILLIS) {
+                leader.after(Math.max(POLL_MILLIS, millisSince(readNanos) / 4), () -> await(round, source, readNanos));
+            } else {
+                syncIfDue(() -> leader.readSource(later -> await(
+                        round,
+                        later instanceof Result.Ok<SourceState> read ? source.upTo(read.value()) : source,
+                        nowNanos())));
+            }
+        });
+    }
+
+    private static boolean isReachable(StoredLinkedTopic topic, SourceState source, Copies copies) {
+        List<Copies.Copy> own = copies.of(topic);
+        return source.topic(topic).filter(found -> found.partitions().size() == own.size()).isPresent()
+                && own.stream().allMatch(copy -> source.knownEnds(copy.partition()).isPresent());
+    }
+
+    private void store(Round round, SourceState source, Copies copies) {
+        List<StoredLinkedTopic> topics = leader.copiedTopics();
+        Set<Long> complete = new TreeSet<>();
+        List<StoredLinkedTopic> advanced = new ArrayList<>();
+        for (StoredLinkedTopic topic : topics) {
+            boolean isComplete = copies.hasReached(topic, source, Ends::highWatermark);
+            StoredLinkedTopic next = topic;
+            if (isComplete) {
+                complete.add(topic.getGroupId());
+                next = leader.tombstones().onComplete(topic, source.startMillis());
+            }
+            // A busy topic is never at its very end, and an open transaction holds its copy back.
+            if (isComplete || round.before().filter(earlier -> copies.hasReached(topic, earlier, Ends::stableOffset)).isPresent()) {
+                next = next.toBuilder().setStage(Stage.STAGE_FOLLOWING).build();
+            }
+            if (!next.equals(topic)) {
+                advanced.add(next);
+            }
+        }
+        groups.copy(round.stamp(), source, topics, copies, troubles -> {
+            status.onGroups(source.groups().size(), troubles);
+            if (troubles.isEmpty()) {
+                status.onCopiedUntil(source.startMillis(), complete);
+            }
+            leader.advance(advanced, result -> end(round.startNanos()));
+        });
+    }
+
+    private void end(long startNanos) {
+        leader.after(Math.max(POLL_MILLIS, ROUND_MILLIS - millisSince(startNanos)), this::begin);
+    }
+
+    private long nowNanos() {
+        return node.loop().clock().nanoTime();
+    }
+
+    private long millisSince(long nanos) {
+        return TimeUnit.NANOSECONDS.toMillis(nowNanos() - nanos);
+    }
+}

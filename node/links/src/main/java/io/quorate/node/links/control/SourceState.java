@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.control;
+
+import io.quorate.node.links.source.SourceCalls.Cluster;
+import java.util.function.Consumer;
+import io.quorate.node.links.source.SourceCalls.Ends;
+import io.quorate.node.links.source.SourceCalls.Group;
+import io.quorate.node.cluster.link.LinkTable;
+import java.util.List;
+import java.util.Map;
+import io.quorate.node.cluster.service.NodeContext;
+import java.util.Optional;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.api.Result;
+import java.util.Set;
+import io.quorate.node.links.source.Source;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.links.source.SourceCalls.Topic;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The groups and the ends of a source. The ends are read after the groups. So a copy that has reached them has the input of each
+ * group, and also the output that was written before the group's commit.
+ *
+ * @param startMillis the source had committed nothing else by this time
+ * @param ends lacks the partitions without a leader
+ */
+record SourceState(long startMillis, List<Group> groups, Cluster cluster, Map<Partition, Result<Ends>> ends) {
+    /** The groups are those of the topics that are still copied. */
+    static void read(NodeContext node, Source source, StoredLink link, Consumer<Result<SourceState>> answer) {
+        long startMillis = node.time().millis();
+        Set<String> all = new TreeSet<>();
+        Set<String> copied = new TreeSet<>();
+        for (StoredLinkedTopic topic : node.registry().links().topicsOf(link.getName())) {
+            all.add(topic.getTopic());
+            if (LinkTable.isCopied(topic)) {
+                copied.add(topic.getTopic());
+            }
+        }
+        source.readGroups(copied, read -> read.orRefuse(answer, groups -> source.describe(
+                link.getSourceClusterId(),
+                Optional.of(all),
+                described -> described.orRefuse(answer, cluster -> source.findEnds(
+                        cluster.topics().values().stream().flatMap(Source::targetsOf).toList(),
+                        ends -> answer.accept(new Result.Ok<>(new SourceState(startMillis, groups, cluster, ends))))))));
+    }
+
+    static boolean isSameTopic(StoredLinkedTopic linked, Topic topic) {
+        return linked.getSourceTopicId().isEmpty()
+                || topic.id().isEmpty()
+                || linked.getSourceTopicId().equals(topic.id());
+    }
+
+    /** Empty if the source has deleted it, or has another of its name. */
+    Optional<Topic> topic(StoredLinkedTopic linked) {
+        return Optional.ofNullable(cluster.topics().get(linked.getTopic())).filter(found -> isSameTopic(linked, found));
+    }
+
+    Result<Ends> endsOf(Partition partition) {
+        return Source.answerFor(partition, ends);
+    }
+
+    Optional<Ends> knownEnds(Partition partition) {
+        return endsOf(partition) instanceof Result.Ok<Ends> known ? Optional.of(known.value()) : Optional.empty();
+    }
+
+    /** The same, without the records that the source has lost since. No copy could ever reach those. */
+    SourceState upTo(SourceState later) {
+        Map<Partition, Result<Ends>> lower = new TreeMap<>(ends);
+        lower.replaceAll((partition, result) -> result.map(own -> later.knownEnds(partition)
+                .filter(now -> now.highWatermark() < own.highWatermark())
+                .orElse(own)));
+        return new SourceState(startMillis, groups, cluster, lower);
+    }
+}

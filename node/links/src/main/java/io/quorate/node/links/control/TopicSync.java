@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.control;
+
+import java.util.ArrayList;
+import io.quorate.node.links.source.SourceCalls.Cluster;
+import java.util.Comparator;
+import java.util.function.Consumer;
+import java.util.Iterator;
+import io.quorate.v1.LinkSelection;
+import io.quorate.node.cluster.link.LinkTable;
+import java.util.List;
+import java.util.Map;
+import io.quorate.node.cluster.service.NodeContext;
+import java.util.Objects;
+import java.util.Optional;
+import io.quorate.node.cluster.metadata.Outcome;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import java.util.Set;
+import io.quorate.node.links.source.Source;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.links.source.SourceCalls.Topic;
+import io.quorate.node.cluster.metadata.TopicChanges;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.metadata.TopicState;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Creates the selected topics of a source here, and gives the copies their partitions and settings. Event loop only. */
+record TopicSync(NodeContext node, Source source) {
+    /**
+     * The selected topics of the source.
+     *
+     * @param settings by name
+     */
+    record Selected(Cluster cluster, List<Topic> topics, Map<String, Result<TopicSettings.Change>> settings) {}
+
+    /** Leaves out the topics that the link has promoted. */
+    void select(StoredLink link, Consumer<Result<Selected>> answer) {
+        source.describe(link.getSourceClusterId(), Optional.empty(), described -> described.orRefuse(answer, cluster -> {
+            List<Topic> topics = cluster.topics().values().stream()
+                    .filter(topic -> !topic.isInternal() && isSelected(link.getSelection(), topic.name()))
+                    .filter(topic -> !link.getFinishedTopicsList().contains(topic.name())
+                            && own(link, topic.name()).stream().allMatch(LinkTable::isCopied))
+                    .sorted(Comparator.comparing(Topic::name))
+                    .toList();
+            Set<String> names = new TreeSet<>(topics.stream().map(Topic::name).toList());
+            source.readSettings(names, read -> answer.accept(read.map(texts -> {
+                Map<String, Result<TopicSettings.Change>> settings = new TreeMap<>();
+                names.forEach(name -> settings.put(name, CopiedSettings.of(texts.getOrDefault(name, Map.of()))));
+                return new Selected(cluster, topics, settings);
+            })));
+        }));
+    }
+
+    private static boolean isSelected(LinkSelection selection, String topic) {
+        return !selection.getExcludedTopicsList().contains(topic)
+                && (selection.getAllTopics()
+                        || selection.getTopicsList().contains(topic)
+                        || selection.getPrefixesList().stream().anyMatch(topic::startsWith));
+    }
+
+    private Optional<StoredLinkedTopic> own(StoredLink link, String topic) {
+        return node.registry().links().topic(topic).filter(found -> found.getLink().equals(link.getName()));
+    }
+
+    /** Tells why a topic could not be created here; empty if it could, or if the link has it. */
+    Optional<String> problemOf(StoredLink link, Selected selected, Topic topic) {
+        if (own(link, topic.name()).isPresent()) {
+            return Optional.empty();
+        }
+        return settingsOf(selected, topic)
+                                .flatMap(settings -> node.metadata()
+                                        .topicChanges()
+                                        .checkCreation(topic.name(), topic.partitions().size(), 0, List.of(), settings))
+                        instanceof Result.Refused<TopicState> refused
+                ? Optional.of(problem(topic, refused.refusal()))
+                : Optional.empty();
+    }
+
+    private static Result<TopicSettings.Change> settingsOf(Selected selected, Topic topic) {
+        return Objects.requireNonNull(selected.settings().get(topic.name()));
+    }
+
+    private static String problem(Topic topic, Refusal refusal) {
+        return "topic \"" + topic.name() + "\": "
+                + (refusal.reason() == Reason.TOPIC_EXISTS
+                        ? "this cluster has a topic of that name; delete that one, or exclude it from the link"
+                        : refusal.message());
+    }
+
+    /** Answers with the problems that are left. */
+    void run(StoredLink link, Consumer<Result<List<String>>> answer) {
+        select(link, result -> result.orRefuse(answer, selected -> {
+            List<StoredLinkedTopic> known = node.registry().links().topicsOf(link.getName());
+            // Once all is promoted, the move is over. The source's later topics belong to nobody here.
+            boolean isOver = !known.isEmpty() && known.stream().noneMatch(LinkTable::isCopied);
+            changeEach(link, selected, isOver ? List.<Topic>of().iterator() : selected.topics().iterator(), new ArrayList<>(), answer);
+        }));
+    }
+
+    /** One after the other, so that each placement sees the ones before. */
+    private void changeEach(
+            StoredLink link,
+            Selected selected,
+            Iterator<Topic> left,
+            List<String> problems,
+            Consumer<Result<List<String>>> answer) {
+        while (left.hasNext()) {
+            Topic topic = left.next();
+            Result<TopicSettings.Change> translated = settingsOf(selected, topic);
+            if (translated instanceof Result.Refused<TopicSettings.Change> refused) {
+                problems.add(problem(topic, refused.refusal()));
+            } else if (change(link, topic, ((Result.Ok<TopicSettings.Change>) translated).value(), outcome -> {
+                if (outcome instanceof Outcome.Refused refused && isProblem(link, topic, refused.refusal())) {
+                    problems.add(problem(topic, refused.refusal()));
+                }
+                node.loop().execute(() -> changeEach(link, selected, left, problems, answer));
+            })) {
+                return;
+            }
+        }
+        answer.accept(new Result.Ok<>(problems));
+    }
+
+    /** A promotion runs a sync of its own, which may have created the topic a moment ago. */
+    private boolean isProblem(StoredLink link, Topic topic, Refusal refusal) {
+        return refusal.reason() != Reason.TOPIC_EXISTS || own(link, topic.name()).isEmpty();
+    }
+
+    /** Returns false if there is nothing to change. There is no answer then. */
+    private boolean change(StoredLink link, Topic topic, TopicSettings.Change settings, Consumer<Outcome> answer) {
+        TopicChanges changes = node.metadata().topicChanges();
+        int partitions = topic.partitions().size();
+        StoredLinkedTopic linked = own(link, topic.name()).orElse(null);
+        TopicState state = node.registry().topic(topic.name()).orElse(null);
+        if (linked == null && state != null) {
+            answer.accept(new Outcome.Refused(Refusal.of(Reason.TOPIC_EXISTS, "the topic exists")));
+            return true;
+        }
+        if (linked == null || state == null) {
+            StoredLinkedTopic first = StoredLinkedTopic.newBuilder()
+                    .setTopic(topic.name())
+                    .setLink(link.getName())
+                    .setSourceTopicId(topic.id())
+                    .setStage(Stage.STAGE_COPYING)
+                    .setCompleteMs(node.time().millis())
+                    .build();
+            changes.byLink(first).createTopic(topic.name(), partitions, 0, List.of(), settings, answer);
+            return true;
+        }
+        // The settings of another topic with this name could delete the records that a halted copy keeps.
+        if (!SourceState.isSameTopic(linked, topic)
+                || !LinkTable.isCopied(linked)
+                || (partitions <= state.partitions().size()
+                        && settings.applyTo(state.settings()).equals(state.settings()))) {
+            return false;
+        }
+        int grown = partitions > state.partitions().size() ? partitions : 0;
+        changes.byLink(linked).alterTopic(topic.name(), linked.getGroupId(), settings, grown, 0, List.of(), answer);
+        return true;
+    }
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.copy;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Bounds the memory of all fetches of a node. A fetch takes its room before it is sent, and returns it when its batches are
+ * committed. Those who wait are served in turn. Event loop only.
+ */
+public final class FetchRoom {
+    private static final int MAX_FETCH_BYTES = 4 << 20;
+    private static final int MIN_FETCH_BYTES = 64 << 10;
+
+    /** The room is enough for this many fetches, because most of them only wait for records. */
+    private static final int FETCHES = 8;
+
+    private final long limitBytes;
+    private final Set<Runnable> waiting = new LinkedHashSet<>();
+    private long takenBytes;
+
+    public FetchRoom(long limitBytes) {
+        this.limitBytes = limitBytes;
+    }
+
+    int fetchBytes() {
+        return (int) Math.max(MIN_FETCH_BYTES, Math.min(MAX_FETCH_BYTES, limitBytes / FETCHES));
+    }
+
+    /**
+     * One fetch gets room whatever its size is.
+     *
+     * @param retry runs when room is returned, if the answer is false
+     */
+    boolean take(long bytes, Runnable retry) {
+        if (takenBytes > 0 && takenBytes + bytes > limitBytes) {
+            waiting.add(retry);
+            return false;
+        }
+        takenBytes += bytes;
+        return true;
+    }
+
+    void giveBack(long bytes) {
+        takenBytes -= bytes;
+        List<Runnable> woken = List.copyOf(waiting);
+        waiting.clear();
+        woken.forEach(Runnable::run);
+    }
+
+    boolean isScarce() {
+        return !waiting.isEmpty();
+    }
+}

@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.copy;
+
+import io.quorate.node.links.source.SourceCalls.Cluster;
+import io.quorate.node.links.source.SourceCalls.Ends;
+import io.quorate.node.links.source.SourceCalls.EpochEnd;
+import io.quorate.node.links.source.SourceCalls.Fetched;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.links.source.SourceCalls.Leader;
+import io.quorate.node.replication.link.LinkProgress;
+import io.quorate.v1.LinkState;
+import io.quorate.node.replication.link.LinkStep;
+import java.util.List;
+import io.quorate.node.cluster.service.NodeContext;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.Optional;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.links.source.Source;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.links.source.SourceCalls.Target;
+import java.util.concurrent.TimeUnit;
+import io.quorate.node.links.source.SourceCalls.Topic;
+
+/**
+ * Decides what one partition that this node leads needs next from its source. The end of its log is its position, so
+ * nothing is copied twice.
+ *
+ * <pre>
+ *   NEW ──look at the log──► UNPLACED ──describe──► UNCHECKED ──end of the epoch──► UNCOMPARED ──last record──► READY
+ *    ▲                                                                                                         │  ▲
+ *    └───────────────────────────────────────── any refusal ◄────────────────────────────────────────────────┘  fetch, append
+ * </pre>
+ *
+ * <p>The two checks hold for one leader epoch of the source and one connection, because a fetch is refused after either has
+ * changed. The {@link LinkCopier} makes the calls, for many partitions at once. Event loop only.
+ */
+final class PartitionCopier {
+    private static final long SHORT_PAUSE_MILLIS = 100;
+    private static final long PAUSE_MILLIS = 1_000;
+
+    /** Only an operator, or another leader at the source, ends such a trouble. */
+    private static final long LONG_PAUSE_MILLIS = 5_000;
+
+    enum Phase {
+        NEW,
+        UNPLACED,
+        UNCHECKED,
+        UNCOMPARED,
+        READY,
+        OVER
+    }
+
+    private final NodeContext node;
+    private final GroupName name;
+    private final StoredLinkedTopic topic;
+    private final Source source;
+    private final Runnable onIdle;
+
+    private Phase phase = Phase.NEW;
+    private boolean isBusy;
+    private long pausedUntilNanos;
+    private LinkProgress progress = new LinkProgress(LinkState.NONE, 0, 0, 0);
+    private @Nullable Target target;
+
+    /** Whether both checks have passed for the {@link #target}. */
+    private boolean isChecked;
+
+    private String trouble = "";
+    private boolean isHalted;
+
+    /** @param onIdle runs whenever a step has ended */
+    PartitionCopier(NodeContext node, GroupName name, StoredLinkedTopic topic, Source source, Runnable onIdle) {
+        this.node = node;
+        this.name = name;
+        this.topic = topic;
+        this.source = source;
+        this.onIdle = onIdle;
+        this.pausedUntilNanos = node.loop().clock().nanoTime();
+    }
+
+    GroupName name() {
+        return name;
+    }
+
+    Partition partition() {
+        return new Partition(name.topic(), name.partition());
+    }
+
+    /** Whether it waits for the step of this phase. */
+    boolean needs(Phase step) {
+        return phase == step && !isBusy && node.loop().clock().nanoTime() - pausedUntilNanos >= 0;
+    }
+
+    /** The caller answers with the method for the present phase. */
+    void begin() {
+        isBusy = true;
+    }
+
+    Target target() {
+        return Objects.requireNonNull(target);
+    }
+
+    int epoch() {
+        return progress.state().sourceEpoch();
+    }
+
+    long fetchOffset() {
+        return phase == Phase.UNCOMPARED ? progress.state().recordsEnd() - 1 : progress.nextOffset();
+    }
+
+    /** Empty until the leader has looked at its log. */
+    Optional<PartitionReport> report() {
+        return Optional.of(progress)
+                .filter(known -> known.generation() > 0)
+                .map(known -> new PartitionReport(
+                        name.groupId(),
+                        known.generation(),
+                        known.nextOffset(),
+                        false,
+                        isChecked && trouble.isEmpty(),
+                        known.state().missedOffsets(),
+                        isHalted,
+                        trouble));
+    }
+
+    // ---- the log
+
+    void look() {
+        begin();
+        step(new LinkStep.Follow(topic.getGroupId(), topic.getSourceTopicId()), () -> {
+            LinkState state = progress.state();
+            if (state.isReleased() || !state.halt().isEmpty()) {
+                end(state.isReleased() ? "it was promoted before a recovery or a restore" : state.halt());
+            } else {
+                goTo(isChecked ? Phase.READY : Phase.UNPLACED);
+            }
+        });
+    }
+
+    private void step(LinkStep step, Runnable then) {
+        node.partitions().link(name, step, result -> result.ifOkOrElse(
+                now -> {
+                    // Another leader may have copied from another history meanwhile.
+                    isChecked &= now.generation() == progress.generation();
+                    progress = now;
+                    then.run();
+                },
+                this::onOwnRefusal));
+    }
+
+    private void onOwnRefusal(Refusal refusal) {
+        boolean isBrief = refusal.reason() == Reason.OVERLOADED || refusal.reason() == Reason.OFFSET_CONFLICT;
+        trouble = isBrief ? trouble : refusal.message();
+        pause(isBrief ? SHORT_PAUSE_MILLIS : PAUSE_MILLIS);
+    }
+
+    // ---- the checks
+
+    void onDescribed(Result<Cluster> result) {
+        result.ifOkOrElse(cluster -> place(cluster.topics().get(name.topic())), this::onSourceRefusal);
+    }
+
+    /** A broker that has just started may lack a topic, or name an old leader. So only another id is final. */
+    private void place(@Nullable Topic found) {
+        String id = progress.state().sourceTopicId();
+        if (found != null && !id.isEmpty() && !found.id().isEmpty() && !found.id().equals(id)) {
+            halt("the source has deleted the topic, and created it again");
+        } else if (found == null || name.partition() >= found.partitions().size()) {
+            stall("the source does not have it any more");
+        } else {
+            Leader leader = found.partitions().get(name.partition());
+            target = new Target(partition(), found.id(), leader);
+            if (leader.broker() < 0) {
+                onSourceRefusal(Refusal.of(Reason.NOT_LEADER, "the source has no leader for it"));
+            } else if (leader.epoch() >= 0 && leader.epoch() < epoch()) {
+                stall("the source has an earlier leader epoch than the copy, so it may have been built anew");
+            } else if (epoch() == LinkState.NO_EPOCH) {
+                compareNext();
+            } else {
+                goTo(Phase.UNCHECKED);
+            }
+        }
+    }
+
+    void onEpochEnd(Result<EpochEnd> result) {
+        result.ifOkOrElse(
+                found -> {
+                    if (found.epoch() >= 0 && (found.epoch() < epoch() || found.endOffset() < progress.nextOffset())) {
+                        haltAtLoss(Math.min(found.endOffset(), progress.nextOffset()));
+                    } else {
+                        compareNext();
+                    }
+                },
+                this::onSourceRefusal);
+    }
+
+    /** A cluster that was built anew may repeat its ids and epochs. */
+    private void compareNext() {
+        if (progress.state().recordsEnd() > progress.startOffset()) {
+            goTo(Phase.UNCOMPARED);
+        } else {
+            onChecked();
+        }
+    }
+
+    private void compare(Fetched fetched, Runnable onFreed) {
+        long offset = fetchOffset();
+        if (fetched.pieces().isEmpty()) {
+            // A new leader of the source may not know yet how far its log is committed.
+            onFreed.run();
+            onSourceRefusal(Refusal.of(Reason.NOT_LEADER, "the source does not serve offset " + offset + " yet"));
+            return;
+        }
+        Optional<StoredBatch> theirs = fetched.pieces().get(0).batch().filter(batch -> batch.baseOffset() == offset);
+        if (theirs.isEmpty()) {
+            onFreed.run();
+            onCompared(isCompacted(), offset);
+            return;
+        }
+        new RecordComparison(node, name, theirs.get()).start(result -> {
+            onFreed.run();
+            result.ifOkOrElse(isSame -> onCompared(isSame, offset), this::onOwnRefusal);
+        });
+    }
+
+    private boolean isCompacted() {
+        return node.registry()
+                .topic(name.topic())
+                .filter(state -> state.settings().asksForCompaction())
+                .isPresent();
+    }
+
+    private void onCompared(boolean isSame, long offset) {
+        if (isSame) {
+            onChecked();
+        } else {
+            halt("the source has another record at offset " + offset + " than the copy");
+        }
+    }
+
+    private void onChecked() {
+        isChecked = true;
+        goTo(Phase.READY);
+    }
+
+    // ---- the copy
+
+    /** @param onFreed runs once, when the batches need no memory of the link any more */
+    void onFetched(Result<Fetched> result, Runnable onFreed) {
+        if (result instanceof Result.Ok<Fetched> fetched && phase == Phase.UNCOMPARED) {
+            compare(fetched.value(), onFreed);
+        } else if (result instanceof Result.Ok<Fetched> fetched) {
+            append(fetched.value(), onFreed);
+        } else {
+            onFreed.run();
+            onRefusedFetch(((Result.Refused<Fetched>) result).refusal());
+        }
+    }
+
+    private void append(Fetched fetched, Runnable onFreed) {
+        long startOffset = fetched.ends().startOffset();
+        if (fetched.pieces().isEmpty()) {
+            onFreed.run();
+            trim(startOffset);
+            return;
+        }
+        LinkStep copy = new LinkStep.Copy(topic.getGroupId(), progress.nextOffset(), fetched.pieces());
+        node.partitions().link(name, copy, result -> {
+            onFreed.run();
+            result.ifOkOrElse(
+                    now -> {
+                        progress = now;
+                        trim(startOffset);
+                    },
+                    this::onOwnRefusal);
+        });
+    }
+
+    private void trim(long startOffset) {
+        Runnable goOn = () -> {
+            trouble = "";
+            isHalted = false;
+            goTo(isChecked ? Phase.READY : Phase.NEW);
+        };
+        if (startOffset > progress.startOffset()) {
+            step(new LinkStep.Trim(topic.getGroupId(), startOffset), goOn);
+        } else {
+            goOn.run();
+        }
+    }
+
+    private void onRefusedFetch(Refusal refusal) {
+        if (refusal.reason() == Reason.BEYOND_TAIL) {
+            source.findEnds(List.of(target()), found -> Source.answerFor(partition(), found)
+                    .ifOkOrElse(this::onOutsideOfLog, this::onSourceRefusal));
+        } else if (refusal.reason() == Reason.CORRUPT_BATCH || refusal.reason() == Reason.RECORD_TOO_LARGE) {
+            stall(refusal.message());
+        } else {
+            onSourceRefusal(refusal);
+        }
+    }
+
+    private void onOutsideOfLog(Ends ends) {
+        if (ends.highWatermark() < fetchOffset()) {
+            haltAtLoss(ends.highWatermark());
+        } else if (ends.startOffset() <= fetchOffset()) {
+            onSourceRefusal(Refusal.of(Reason.NOT_LEADER, "the source does not serve offset " + fetchOffset() + " yet"));
+        } else if (phase == Phase.UNCOMPARED) {
+            onChecked();
+        } else {
+            trim(ends.startOffset());
+        }
+    }
+
+    // ---- troubles
+
+    private void onSourceRefusal(Refusal refusal) {
+        isChecked = false;
+        isHalted = false;
+        trouble = refusal.message();
+        pause(refusal.reason() == Reason.NOT_LEADER ? SHORT_PAUSE_MILLIS : PAUSE_MILLIS);
+    }
+
+    private void stall(String why) {
+        isChecked = false;
+        isHalted = true;
+        trouble = why;
+        pause(LONG_PAUSE_MILLIS);
+    }
+
+    private void haltAtLoss(long offset) {
+        halt("the source has lost copied records from offset " + offset + " on");
+    }
+
+    private void halt(String why) {
+        isChecked = false;
+        step(new LinkStep.Halt(topic.getGroupId(), why), () -> end(why));
+    }
+
+    private void end(String why) {
+        isChecked = false;
+        isHalted = true;
+        trouble = why;
+        goTo(Phase.OVER);
+    }
+
+    private void pause(long millis) {
+        pausedUntilNanos = node.loop().clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        goTo(Phase.NEW);
+    }
+
+    private void goTo(Phase next) {
+        phase = next;
+        isBusy = false;
+        onIdle.run();
+    }
+}

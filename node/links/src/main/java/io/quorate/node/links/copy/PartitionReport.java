@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.copy;
+
+import java.util.ArrayList;
+import io.quorate.internal.v1.CopyReport;
+import java.util.List;
+
+/**
+ * What the leader of a linked partition tells the registry's leader. The message {@link CopyReport} describes the fields.
+ *
+ * @param trouble empty if there is none
+ */
+public record PartitionReport(
+        long groupId,
+        long generation,
+        long nextOffset,
+        boolean isReleased,
+        boolean isChecked,
+        long missedOffsets,
+        boolean isHalted,
+        String trouble) {
+    private static final int MAX_TEXTS = 100;
+
+    public static CopyReport encode(List<PartitionReport> all) {
+        List<String> texts = new ArrayList<>(List.of("its leader has too many troubles to tell them all"));
+        CopyReport.Builder report = CopyReport.newBuilder();
+        for (PartitionReport each : all) {
+            if (!each.trouble.isEmpty() && !texts.contains(each.trouble) && texts.size() < MAX_TEXTS) {
+                texts.add(each.trouble);
+            }
+            report.addPartitionsBuilder()
+                    .setGroupId(each.groupId)
+                    .setGeneration(each.generation)
+                    .setNextOffset(each.nextOffset)
+                    .setReleased(each.isReleased)
+                    .setChecked(each.isChecked)
+                    .setMissedOffsets(each.missedOffsets)
+                    .setHalted(each.isHalted)
+                    .setTrouble(each.trouble.isEmpty() ? 0 : Math.max(0, texts.indexOf(each.trouble)) + 1);
+        }
+        return report.addAllTroubles(texts).build();
+    }
+
+    public static List<PartitionReport> decode(CopyReport report) {
+        return report.getPartitionsList().stream()
+                .map(each -> new PartitionReport(
+                        each.getGroupId(),
+                        each.getGeneration(),
+                        each.getNextOffset(),
+                        each.getReleased(),
+                        each.getChecked(),
+                        each.getMissedOffsets(),
+                        each.getHalted(),
+                        each.getTrouble() == 0 ? "" : report.getTroubles(each.getTrouble() - 1)))
+                .toList();
+    }
+}

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.rpc;
+
+import io.grpc.BindableService;
+import io.quorate.node.protocol.call.Calls;
+import java.util.function.Consumer;
+import io.quorate.node.groups.routing.ConsumerGroups;
+import io.quorate.node.seam.EventLoop;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.quorate.node.links.api.LinkActions;
+import io.quorate.v1.LinkDescription;
+import io.quorate.node.links.service.LinkService;
+import io.quorate.v1.LinkServiceGrpc;
+import io.quorate.node.links.source.LinkSources;
+import io.quorate.v1.LinkedTopic;
+import java.util.List;
+import java.util.Map;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.cluster.service.NodeService;
+import io.quorate.node.api.OwnView;
+import io.quorate.node.protocol.plugin.Plugin;
+import io.quorate.node.cluster.service.Services;
+import io.quorate.node.protocol.plugin.Snapshots;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import java.util.TreeMap;
+
+/** Plugs links into a server. It comes after the plugin of consumer groups. */
+public record LinksPlugin(LinkSources sources) implements Plugin {
+    @Override
+    public NodeService newService(NodeContext node) {
+        return new LinkService(node, sources, node.services().find(ConsumerGroups.class).orElseThrow().copiedOffsets());
+    }
+
+    @Override
+    public void addCalls(Calls calls) {
+        calls.add(LinkServiceGrpc.getCreateLinkMethod(), request -> LinkActions.create(request.getLink(), request.getDryRun()))
+                .post("/v1/links", "Create a link");
+        calls.add(LinkServiceGrpc.getListLinksMethod(), LinkActions.LIST).get("/v1/links", "List the links");
+        calls.add(LinkServiceGrpc.getDescribeLinkMethod(), LinkActions.DESCRIBE).get("/v1/links/{link}", "Describe a link");
+        calls.add(LinkServiceGrpc.getPromoteLinkMethod(), request -> LinkActions.promote(request.getLink(), request.getDryRun()))
+                .post("/v1/links/{link}/promote", "Promote the topics of a link");
+        calls.add(LinkServiceGrpc.getDeleteLinkMethod(), request -> LinkActions.delete(request.getLink()))
+                .delete("/v1/links/{link}", "Delete a link");
+    }
+
+    @Override
+    public BindableService grpcService(EventLoop loop, Consumer<Runnable> atShutDown) {
+        return new LinkGrpcService();
+    }
+
+    @Override
+    public Supplier<List<MetricSnapshot>> metrics(OwnView view, Services services) {
+        List<LinkDescription> links = services.find(LinkService.class).map(LinkService::descriptions).orElse(List.of());
+        return () -> links.isEmpty()
+                ? List.of()
+                : List.of(
+                        gauge(
+                                "quorate_link_copied_until_timestamp_seconds",
+                                "The following topics of a link have all that its source had committed by this time, since 1970; 0 until that is known. Only the metadata leader has it.",
+                                links,
+                                link -> link.getCopiedUntilMs() / 1e3),
+                        gauge(
+                                "quorate_link_offsets_behind",
+                                "The offsets that the source of a link has, and that are not copied yet. Only the metadata leader has it.",
+                                links,
+                                LinkDescription::getOffsetsBehind),
+                        gauge(
+                                "quorate_link_halted_topics",
+                                "The topics that a link cannot copy any further. Only the metadata leader has it.",
+                                links,
+                                link -> link.getTopicsList().stream()
+                                        .filter(topic -> topic.getState() == LinkedTopic.State.STATE_HALTED)
+                                        .count()));
+    }
+
+    private static MetricSnapshot gauge(String name, String help, List<LinkDescription> links, ToDoubleFunction<LinkDescription> value) {
+        Map<Labels, Double> values = new TreeMap<>();
+        links.forEach(link -> values.put(Labels.of("link", link.getName()), value.applyAsDouble(link)));
+        return Snapshots.gauge(name, help, values);
+    }
+}

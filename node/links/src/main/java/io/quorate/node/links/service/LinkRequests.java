@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.service;
+
+import io.quorate.internal.v1.ChangeLinksCommand;
+import java.util.function.Consumer;
+import io.quorate.v1.CreateLinkRequest;
+import io.quorate.v1.CreateLinkResponse;
+import io.quorate.v1.DeleteLinkRequest;
+import java.util.function.Function;
+import io.quorate.node.links.api.LinkApi;
+import io.quorate.v1.LinkDescription;
+import io.quorate.node.links.control.LinkLeader;
+import io.quorate.node.links.control.LinkPlan;
+import io.quorate.v1.LinkSelection;
+import io.quorate.node.links.source.LinkSources;
+import java.util.List;
+import io.quorate.node.cluster.service.NodeContext;
+import java.util.Optional;
+import io.quorate.node.text.PlainName;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.links.source.Source;
+import io.quorate.internal.v1.StoredLink;
+
+/** Checks and answers the requests of operators. Event loop only. */
+final class LinkRequests implements LinkApi {
+    /** The selection is a part of each snapshot of the registry. */
+    private static final int MAX_SELECTION_BYTES = 256 << 10;
+
+    private static final long RETRY_MILLIS = 500;
+
+    private final NodeContext node;
+    private final LinkSources sources;
+    private final Function<String, Result<LinkLeader>> leaders;
+
+    /** A plan has a thread and connections of its own, so there is one at a time. */
+    private boolean isPlanning;
+
+    LinkRequests(NodeContext node, LinkSources sources, Function<String, Result<LinkLeader>> leaders) {
+        this.node = node;
+        this.sources = sources;
+        this.leaders = leaders;
+    }
+
+    @Override
+    public void create(CreateLinkRequest request, Consumer<Result<CreateLinkResponse>> answer) {
+        Optional<Refusal> invalid = whyInvalid(request);
+        if (invalid.isPresent()) {
+            answer.accept(new Result.Refused<>(invalid.get()));
+            return;
+        }
+        StoredLink link = StoredLink.newBuilder()
+                .setName(request.getLink())
+                .setSelection(request.getSelection())
+                .setMaxBytesPerSecond(request.getMaxBytesPerSecond())
+                .build();
+        whenLeading(answer, () -> plan(link, result -> result.orRefuse(answer, plan -> {
+            StoredLink planned = link.toBuilder().setSourceClusterId(plan.getSourceClusterId()).build();
+            Optional<Refusal> refusal = node.registry().links().whyNotCreated(planned);
+            boolean exists = node.registry().links().find(link.getName()) instanceof Result.Ok;
+            if (refusal.isPresent()) {
+                answer.accept(new Result.Refused<>(refusal.get()));
+            } else if (exists || request.getDryRun() || plan.getProblemsCount() > 0) {
+                answer.accept(new Result.Ok<>(plan.toBuilder().setCreated(exists).build()));
+            } else {
+                node.metadata().changeLinks(
+                        ChangeLinksCommand.newBuilder().setCreate(planned).build(),
+                        created -> answer.accept(created.map(done -> plan.toBuilder().setCreated(true).build())));
+            }
+        })));
+    }
+
+    private void plan(StoredLink link, Consumer<Result<CreateLinkResponse>> answer) {
+        if (isPlanning) {
+            answer.accept(new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another link is being planned").retryAfter(RETRY_MILLIS)));
+            return;
+        }
+        isPlanning = true;
+        Source source = new Source(link.getName(), sources, node.loop());
+        new LinkPlan(node, source, link).make(result -> {
+            isPlanning = false;
+            source.close();
+            answer.accept(result);
+        });
+    }
+
+    private static Optional<Refusal> whyInvalid(CreateLinkRequest request) {
+        LinkSelection selection = request.getSelection();
+        if (!PlainName.FORM.matcher(request.getLink()).matches()) {
+            return invalid("link", "a link's name has " + PlainName.LIMITS);
+        }
+        if (selection.getAllTopics() == (selection.getTopicsCount() + selection.getPrefixesCount() > 0)
+                || selection.getPrefixesList().contains("")) {
+            return invalid("selection", "select either all topics, or topics by their names and prefixes");
+        }
+        if (selection.getSerializedSize() > MAX_SELECTION_BYTES) {
+            return invalid("selection", "the selection has " + selection.getSerializedSize() + " bytes, the limit is " + MAX_SELECTION_BYTES + "; select by prefixes");
+        }
+        return request.getMaxBytesPerSecond() < 0
+                ? invalid("max_bytes_per_second", "a rate is 0 or more, not " + request.getMaxBytesPerSecond())
+                : Optional.empty();
+    }
+
+    private static Optional<Refusal> invalid(String field, String why) {
+        return Optional.of(Refusal.of(Reason.INVALID_ARGUMENT, why).with("field", field));
+    }
+
+    @Override
+    public void describe(String link, Consumer<Result<LinkDescription>> answer) {
+        whenLeading(answer, () -> answer.accept(leaders.apply(link).map(LinkLeader::describe)));
+    }
+
+    @Override
+    public void list(Consumer<Result<List<LinkDescription>>> answer) {
+        whenLeading(answer, () -> answer.accept(Result.all(node.registry().links().all().stream()
+                .map(link -> leaders.apply(link.getName()).map(leader -> leader.describe().toBuilder().clearTopics().build()))
+                .toList())));
+    }
+
+    @Override
+    public void promote(PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
+        whenLeading(answer, () -> leaders.apply(request.getLink()).orRefuse(answer, leader -> leader.promote(request, answer)));
+    }
+
+    @Override
+    public void delete(DeleteLinkRequest request, Consumer<Result<Boolean>> answer) {
+        whenLeading(answer, () -> node.metadata().changeLinks(
+                ChangeLinksCommand.newBuilder().setDelete(request.getLink()).build(),
+                result -> answer.accept(result.isRefusedAs(Reason.UNKNOWN_LINK) ? new Result.Ok<>(false) : result)));
+    }
+
+    private <T> void whenLeading(Consumer<Result<T>> answer, Runnable then) {
+        node.metadata().whenAbleToLink(refusal -> answer.accept(new Result.Refused<>(refusal)), then);
+    }
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.source;
+
+import java.util.function.BiConsumer;
+import io.quorate.node.links.source.SourceCalls.Cluster;
+import java.util.Collection;
+import java.util.function.Consumer;
+import io.quorate.node.links.source.SourceCalls.Ends;
+import io.quorate.node.links.source.SourceCalls.EpochEnd;
+import io.quorate.node.links.source.SourceCalls.Fetched;
+import io.quorate.node.links.source.SourceCalls.Group;
+import io.quorate.node.seam.GuardedLoop;
+import java.util.stream.IntStream;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import java.util.Set;
+import java.util.stream.Stream;
+import io.quorate.node.links.source.SourceCalls.Target;
+import io.quorate.node.links.source.SourceCalls.Topic;
+import java.util.TreeMap;
+
+/** The {@link SourceCalls} of one link, whose answers come on the event loop. Event loop only. */
+public final class Source {
+    private final String name;
+    private final Result<SourceCalls> calls;
+    private final GuardedLoop loop;
+
+    public Source(String name, LinkSources sources, GuardedLoop loop) {
+        this.name = name;
+        this.calls = sources.open(name);
+        this.loop = loop;
+    }
+
+    /** @param clusterId the source must have this id; empty for any */
+    public void describe(String clusterId, Optional<Set<String>> topics, Consumer<Result<Cluster>> answer) {
+        Consumer<Result<Cluster>> checked = onLoop(result -> answer.accept(result.flatMap(cluster ->
+                clusterId.isEmpty() || clusterId.equals(cluster.id())
+                        ? new Result.Ok<>(cluster)
+                        : new Result.Refused<>(Refusal.of(
+                                Reason.SOURCE_UNAVAILABLE,
+                                "the source is cluster \"" + cluster.id() + "\", but the link copies \"" + clusterId
+                                        + "\"; correct " + name + ".properties in links.sources_dir")))));
+        calls.orRefuse(checked, open -> open.describe(topics, checked));
+    }
+
+    public void readSettings(Set<String> topics, Consumer<Result<Map<String, Map<String, String>>>> answer) {
+        if (topics.isEmpty()) {
+            onLoop(answer).accept(new Result.Ok<>(Map.of()));
+        } else {
+            calls.orRefuse(onLoop(answer), open -> open.readSettings(topics, onLoop(answer)));
+        }
+    }
+
+    public void readGroups(Set<String> topics, Consumer<Result<List<Group>>> answer) {
+        if (topics.isEmpty()) {
+            onLoop(answer).accept(new Result.Ok<>(List.of()));
+        } else {
+            calls.orRefuse(onLoop(answer), open -> open.readGroups(topics, onLoop(answer)));
+        }
+    }
+
+    public void findEnds(List<Target> targets, Consumer<Map<Partition, Result<Ends>>> answer) {
+        ask(targets, answer, (open, done) -> open.findEnds(targets, done));
+    }
+
+    public void findEpochEnds(Map<Target, Integer> epochs, Consumer<Map<Partition, Result<EpochEnd>>> answer) {
+        ask(epochs.keySet(), answer, (open, done) -> open.findEpochEnds(epochs, done));
+    }
+
+    public void fetch(
+            Map<Target, Long> offsets, int maxBytes, int waitMillis, Consumer<Map<Partition, Result<Fetched>>> answer) {
+        ask(offsets.keySet(), answer, (open, done) -> open.fetch(offsets, maxBytes, waitMillis, done));
+    }
+
+    private <T> void ask(
+            Collection<Target> targets,
+            Consumer<Map<Partition, Result<T>>> answer,
+            BiConsumer<SourceCalls, Consumer<Map<Partition, Result<T>>>> call) {
+        if (targets.isEmpty()) {
+            onLoop(answer).accept(Map.of());
+            return;
+        }
+        calls.ifOkOrElse(open -> call.accept(open, onLoop(answer)), refusal -> {
+            Map<Partition, Result<T>> refused = new TreeMap<>();
+            targets.forEach(target -> refused.put(target.partition(), new Result.Refused<>(refusal)));
+            onLoop(answer).accept(refused);
+        });
+    }
+
+    /** The answer for one target. */
+    public static <T> Result<T> answerFor(Partition partition, Map<Partition, Result<T>> answers) {
+        Result<T> answer = answers.get(partition);
+        return answer != null
+                ? answer
+                : new Result.Refused<>(Refusal.of(Reason.SOURCE_UNAVAILABLE, "the source has no leader for it"));
+    }
+
+    /** All partitions of a topic that have a leader. */
+    public static Stream<Target> targetsOf(Topic topic) {
+        return IntStream.range(0, topic.partitions().size())
+                .mapToObj(number -> new Target(
+                        new Partition(topic.name(), number), topic.id(), topic.partitions().get(number)))
+                .filter(target -> target.leader().broker() >= 0);
+    }
+
+    private <T> Consumer<T> onLoop(Consumer<T> answer) {
+        return value -> loop.execute(() -> answer.accept(value));
+    }
+
+    public void close() {
+        calls.ifOkOrElse(SourceCalls::close, refusal -> {});
+    }
+}
