@@ -18,6 +18,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("sockets")
 @DisplayName("A member that is to begin at latest")
@@ -95,6 +97,29 @@ class GroupStartTest extends ConsumerFixture {
         assertEquals(
                 new Gap.Recreated(FIRST, 0),
                 assertThrows(GapException.class, () -> read(member, 1)).gap());
+    }
+
+    @ParameterizedTest(name = "with offsets in {0}")
+    @ValueSource(strings = {TOPIC, "other"})
+    @DisplayName("opens while a link holds its group beyond the request timeout, and reads after the promotion")
+    void heldByLink(String copiedTopic) {
+        coordinator.held = true;
+        coordinator.offsets.add(GroupPartition.newBuilder()
+                .setTopic(copiedTopic)
+                .setCommitted(1)
+                .build());
+        append(0, 2);
+        try (QuorateClient impatient =
+                QuorateClient.connect(ClientConfig.of(cluster.uri()).withRequestTimeout(Duration.ofSeconds(2)))) {
+            GroupConsumer member = impatient.consumer("billing", TOPIC, latest);
+            append(0, 1);
+
+            boolean isCopied = copiedTopic.equals(TOPIC);
+            coordinator.assign(isCopied ? grant(0, 7).setCommitted(1) : grant(0, 7));
+            coordinator.held = false;
+
+            assertEquals(isCopied ? "0@1 0@2" : "0@2", read(member, isCopied ? 2 : 1));
+        }
     }
 
     @Test

@@ -55,6 +55,9 @@ final class ScriptedCoordinator {
     /** Hellos and heartbeats get no answer, until {@link #assign} sends one. */
     volatile boolean silent;
 
+    /** A link holds the group. */
+    volatile boolean held;
+
     private Assignment assignment = Assignment.newBuilder().setPending(true).build();
     private Member member;
 
@@ -124,6 +127,10 @@ final class ScriptedCoordinator {
 
         @Override
         public void getOffsets(GetOffsetsRequest request, StreamObserver<GetOffsetsResponse> responses) {
+            if (held && request.getTopicsCount() > 0) {
+                responses.onError(refusal("TOPIC_LINKED", Map.of()));
+                return;
+            }
             responses.onNext(
                     GetOffsetsResponse.newBuilder().addAllPartitions(offsets).build());
             responses.onCompleted();
@@ -138,7 +145,8 @@ final class ScriptedCoordinator {
             if (ofMember) {
                 sequences.add(request.getSequence());
             }
-            StatusRuntimeException refusal = (ofMember ? commitRefusals : startRefusals).poll();
+            StatusRuntimeException refusal =
+                    held ? refusal("TOPIC_LINKED", Map.of()) : (ofMember ? commitRefusals : startRefusals).poll();
             if (refusal != null) {
                 responses.onError(refusal);
                 return;
@@ -183,7 +191,9 @@ final class ScriptedCoordinator {
         @Override
         public void onNext(JoinRequest request) {
             synchronized (ScriptedCoordinator.this) {
-                if (served && request.hasHello() && !helloRefusals.isEmpty()) {
+                if (served && held) {
+                    responses.onError(refusal("TOPIC_LINKED", Map.of()));
+                } else if (served && request.hasHello() && !helloRefusals.isEmpty()) {
                     responses.onError(helloRefusals.remove());
                 } else if (served && request.hasHello()) {
                     hello = request.getHello();

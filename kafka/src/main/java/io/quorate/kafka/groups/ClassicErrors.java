@@ -18,6 +18,8 @@ final class ClassicErrors {
             case LIMIT_REACHED -> Errors.GROUP_MAX_SIZE_REACHED;
             // The Java client gives up if a sync is answered with COORDINATOR_LOAD_IN_PROGRESS.
             case OVERLOADED, QUOTA_EXCEEDED -> Errors.COORDINATOR_NOT_AVAILABLE;
+            // Clients ask the same node again after a pause. A held group has no members, so no sync gets this.
+            case TOPIC_LINKED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
             case INVALID_ARGUMENT -> ofField(refusal.metadata().getOrDefault("field", ""));
             default -> ErrorCodes.ofGroup(refusal);
         };

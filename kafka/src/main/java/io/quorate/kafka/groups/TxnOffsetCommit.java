@@ -76,7 +76,7 @@ record TxnOffsetCommit(Request<TxnOffsetCommitRequestData> request) implements O
             // At this error the producer aborts, and its consumer joins again. It would stop at those of a plain
             // commit.
             case FENCED, NOT_OWNER, REBALANCING -> Errors.ILLEGAL_GENERATION;
-            case UNKNOWN_MEMBER, MEMBER_FENCED, GROUP_NOT_EMPTY, INVALID_ARGUMENT, LIMIT_REACHED ->
+            case UNKNOWN_MEMBER, MEMBER_FENCED, GROUP_NOT_EMPTY, INVALID_ARGUMENT, LIMIT_REACHED, TOPIC_LINKED ->
                 OffsetErrors.of(refusal);
             default -> TransactionErrors.of(request, refusal);
         };

@@ -123,10 +123,10 @@ final class CoordinatorRoute implements Call.Route {
             return Math.max(backoff.nextNanos(), failure.retryAfterNanos())
                     + pace.nextNanos(cluster.loop().nanoTime());
         }
-        if (failure.is("TRANSACTION_PENDING")) {
+        if (failure.is("TRANSACTION_PENDING") || failure.is("TOPIC_LINKED")) {
             // This is the coordinator. Another node would only hide the reason behind NOT_LEADER.
             coordinators.remember(group, node);
-            return pauseNanos();
+            return Math.max(pauseNanos(), failure.is("TOPIC_LINKED") ? failure.retryAfterNanos() : 0);
         }
         boolean first = tried.add(node);
         coordinators.doubt(group, node);

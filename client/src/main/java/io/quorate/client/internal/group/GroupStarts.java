@@ -93,10 +93,12 @@ final class GroupStarts {
                         : CompletableFuture.failedFuture(error));
     }
 
-    /** If the group has members or the topic has changed, this member commits the start of each partition that it gets. */
+    /** If the group has members, a link holds it, or the topic has changed, this member commits the start of each partition that it gets. */
     private static boolean isLeftToMember(@Nullable Throwable error) {
         return error instanceof QuorateException refusal
-                && (refusal.kind() == Kind.GROUP_NOT_EMPTY || Claim.GONE.contains(refusal.kind()));
+                && (refusal.kind() == Kind.GROUP_NOT_EMPTY
+                        || refusal.kind() == Kind.TOPIC_LINKED
+                        || Claim.GONE.contains(refusal.kind()));
     }
 
     private CompletableFuture<Void> lookUp(TopicInfo topic, PartitionInfo partition) {
@@ -110,21 +112,33 @@ final class GroupStarts {
     }
 
     private List<TopicInfo> withoutOffsets(List<TopicInfo> topics) {
+        Set<String> begun = begun(topics.stream().map(TopicInfo::name).toList());
+        return topics.stream().filter(topic -> !begun.contains(topic.name())).toList();
+    }
+
+    /** Returns the topics in which the group has an offset. A group that a link holds tells only if none is named. */
+    private Set<String> begun(List<String> topics) {
         GetOffsetsRequest request = GetOffsetsRequest.newBuilder()
                 .setGroup(group)
-                .addAllTopics(topics.stream().map(TopicInfo::name).toList())
+                .addAllTopics(topics)
                 .setSkipLag(true)
                 .build();
         String what = "offsets of group '" + group + "'";
-        Set<String> begun = parts
-                .loop()
-                .await(coordinators.ask(group, what, GroupServiceGrpc.getGetOffsetsMethod(), request))
-                .getPartitionsList()
-                .stream()
-                .filter(GroupPartition::hasCommitted)
-                .map(GroupPartition::getTopic)
-                .collect(Collectors.toSet());
-        return topics.stream().filter(topic -> !begun.contains(topic.name())).toList();
+        try {
+            return parts
+                    .loop()
+                    .await(coordinators.ask(group, what, GroupServiceGrpc.getGetOffsetsMethod(), request))
+                    .getPartitionsList()
+                    .stream()
+                    .filter(GroupPartition::hasCommitted)
+                    .map(GroupPartition::getTopic)
+                    .collect(Collectors.toSet());
+        } catch (QuorateException e) {
+            if (e.kind() != Kind.TOPIC_LINKED || topics.isEmpty()) {
+                throw e;
+            }
+            return begun(List.of());
+        }
     }
 
     /** Keeps a start for later claims: this one may end before its commit is stored, and "latest" moves on. */

@@ -86,13 +86,22 @@ final class Membership implements JoinStream.Listener {
 
     /** The future fails after the request timeout, but the member keeps trying until it is ended. */
     CompletableFuture<Void> join() {
-        Future<?> deadline = parts.tasks()
-                .schedule(
-                        Durations.nanos(parts.cluster().config().requestTimeout()),
-                        () -> joined.completeExceptionally(route.timedOut(what("joining"), Outcome.NOT_APPLIED)));
+        Future<?> deadline =
+                parts.tasks().schedule(Durations.nanos(parts.cluster().config().requestTimeout()), this::onJoinOverdue);
         joined.whenComplete((nothing, error) -> deadline.cancel(false));
         stream.connect();
         return joined;
+    }
+
+    /** A promotion may be hours away, so the consumer opens without partitions. */
+    private void onJoinOverdue() {
+        QuorateException late = route.timedOut(what("joining"), Outcome.NOT_APPLIED);
+        if (late.kind() == QuorateException.Kind.TOPIC_LINKED) {
+            LOG.warn("member {} waits for the promotion of its group: {}", id(), late.getMessage());
+            joined.complete(null);
+        } else {
+            joined.completeExceptionally(late);
+        }
     }
 
     private String what(String doing) {

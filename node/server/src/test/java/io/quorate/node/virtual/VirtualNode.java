@@ -246,7 +246,7 @@ public final class VirtualNode {
     }
 
     /** From the next start on. */
-    void runWith(List<? extends NodeService.Factory> others) {
+    public void runWith(List<? extends NodeService.Factory> others) {
         features = others;
     }
 

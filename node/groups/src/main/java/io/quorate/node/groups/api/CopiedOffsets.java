@@ -38,13 +38,14 @@ public interface CopiedOffsets {
     /**
      * Sets the offsets that the copies name, and leaves the others. Any node may call it. It answers once, for every
      * group, after the commits. A refusal may have left a part of the offsets stored; repeating a copy does no harm.
+     * A deletion of the group or a break in a partition may undo a copy, so send all offsets before a promotion.
      *
      * <p>A group refuses as FENCED if it has a higher stamp, and as GROUP_CONFLICT if clients have used it here.
      */
     void copy(Stamp stamp, List<Copy> copies, Consumer<Map<String, Result<Boolean>>> answer);
 
     /**
-     * Call it once, while the node's services are made. Until then no topic counts as linked.
+     * Call it when the node starts. Until then this node ends the hold of no group.
      *
      * @param isLinkedTopic a live view of this node's registry; true until the topic's promotion has finished
      */

@@ -53,6 +53,7 @@ public interface GroupApi extends ServiceApi<GroupApi> {
 
     /**
      * Refuses as TRANSACTION_PENDING if the group has no members, and staged offsets in a topic that the request names.
+     * Refuses as TOPIC_LINKED if the group is {@linkplain CopiedOffsets held}, and has offsets in such a topic.
      *
      * @param topics empty selects the topics for which the group has offsets or members
      */

@@ -63,7 +63,7 @@ public interface OffsetApi {
             TransactionApi.Connection connection,
             Consumer<Result<List<Optional<Refusal>>>> answer);
 
-    /** @param pending the partitions whose offsets an open transaction may change; the client must ask for them again */
+    /** @param pending the partitions whose offsets an open transaction or a link may change; the client must ask for them again */
     record Stable(List<Offset> offsets, List<TopicPartition> pending) {}
 
     /**

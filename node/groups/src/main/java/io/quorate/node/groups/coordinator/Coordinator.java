@@ -188,8 +188,7 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
                 .ifPresent(partition -> offsets.add(
                         new OffsetApi.Offset(partition, stored.offset(), stored.leaderEpoch(), stored.text())))));
         List<TopicPartition> pending = group.stream()
-                .flatMap(found -> found.staged().keySet().stream())
-                .flatMap(id -> catalog.name(id).stream())
+                .flatMap(reports::pendingIn)
                 .filter(partition -> topics.test(partition.topic()))
                 .toList();
         return new Result.Ok<>(new OffsetApi.Stable(offsets, pending));

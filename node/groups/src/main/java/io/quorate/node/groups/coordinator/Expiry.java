@@ -17,9 +17,9 @@ record Expiry(ClusterClock time, GroupSettings settings, CommandLog<Command, Eff
     /** More groups at once would exceed the rate at which the flight recorder takes their events. */
     private static final int MAX_AT_ONCE = 25;
 
-    /** Returns the time from which the group may expire; 0 while it has members or staged offsets. */
+    /** Returns the time from which the group may expire; 0 while it is held, or has members or staged offsets. */
     long dueMillis(Group group) {
-        if (!group.members().isEmpty() || !group.staged().isEmpty()) {
+        if (group.isHeld() || !group.members().isEmpty() || !group.staged().isEmpty()) {
             return 0;
         }
         return (isDated(group) ? Math.max(group.usedMillis(), time.graceFromMillis()) : time.millis())
@@ -43,7 +43,7 @@ record Expiry(ClusterClock time, GroupSettings settings, CommandLog<Command, Eff
     void check(Collection<Group> groups) {
         groups.stream()
                 .filter(group -> group.members().isEmpty())
-                .filter(group -> group.staged().isEmpty())
+                .filter(group -> group.staged().isEmpty() && !group.isHeld())
                 .flatMap(group -> decide(group).stream())
                 .limit(MAX_AT_ONCE)
                 .forEach(command -> log.submit(command, result -> {}));

@@ -49,6 +49,8 @@ public final class GroupReports {
             Iterator<Position> positions,
             Function<TopicPartition, Optional<OpenTransaction>> pending) {}
 
+    private static final String HELD = "a link copies the group's offsets, so its members wait for the promotion";
+
     private final Replica replica;
     private final GroupStateMachine machine;
     private final TopicCatalog catalog;
@@ -83,7 +85,8 @@ public final class GroupReports {
         SortedSet<String> sorted = new TreeSet<>(topics);
         Optional<Group> unstable = machine.group(name).filter(group -> isUnstable(group, sorted));
         if (unstable.isPresent()) {
-            return new Result.Refused<>(GroupRefusals.staged(unstable.get()));
+            Group group = unstable.get();
+            return new Result.Refused<>(group.isHeld() ? GroupRefusals.held(group) : GroupRefusals.staged(group));
         }
         return new Result.Ok<>(machine.group(name)
                 .map(group -> new GroupOffsets(group.generation(), positions(group, sorted)))
@@ -93,10 +96,14 @@ public final class GroupReports {
 
     /** A consumer that is no member starts at the offsets that it gets. Members get theirs with their partitions. */
     private boolean isUnstable(Group group, SortedSet<String> topics) {
-        return group.members().isEmpty()
-                && group.staged().keySet().stream()
-                        .flatMap(partition -> catalog.name(partition).stream())
-                        .anyMatch(partition -> topics.contains(partition.topic()));
+        return group.members().isEmpty() && pendingIn(group).anyMatch(partition -> topics.contains(partition.topic()));
+    }
+
+    /** Returns the partitions whose offsets are not final. A link may also bring the first offset of a partition. */
+    Stream<TopicPartition> pendingIn(Group group) {
+        return group.isHeld()
+                ? partitionsOf(topicsOf(group))
+                : group.staged().keySet().stream().flatMap(partition -> catalog.name(partition).stream());
     }
 
     public Result<GroupDescription> describe(String name) {
@@ -134,7 +141,7 @@ public final class GroupReports {
                 replica.context().time().millis(),
                 members.map(all -> all.plan().trouble(name))
                         .or(() -> classicMembers.map(LiveClassicGroup::trouble))
-                        .orElse(""));
+                        .orElse(group.isHeld() ? HELD : ""));
     }
 
     public List<Listing> listings() {

@@ -43,7 +43,7 @@ record ClassicRequests(GroupRequests requests, GroupSettings settings, Coordinat
                 answer,
                 requests.atCoordinator(group, creates, (coordinator, done) -> coordinators
                         .requireWideUnless(!creates, "classic groups")
-                        .flatMap(on -> creates ? requests.requireOwnName(coordinator, group) : new Result.Ok<>(true))
+                        .flatMap(on -> creates ? requests.requireUsable(coordinator, group) : new Result.Ok<>(true))
                         .orRefuse(done, on -> step.accept(coordinator, done))));
     }
 

@@ -11,6 +11,7 @@ import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.report.ReportingService;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.groups.api.CopiedOffsets;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.api.GroupOffsets;
 import io.quorate.node.groups.coordinator.Coordinator;
@@ -36,6 +37,8 @@ public final class ConsumerGroups implements ReportingService, StagedOffsets {
     private final Coordinators coordinators;
     private final OffsetReset starts;
     private final GroupRequests api;
+    private final LinkHold hold;
+    private final CopyRequests copies;
 
     public ConsumerGroups(NodeContext node, GroupSettings settings) {
         NamespaceLink namespaces = node.services().find(NamespaceLink.class).orElseThrow();
@@ -49,7 +52,10 @@ public final class ConsumerGroups implements ReportingService, StagedOffsets {
         limits = new LimitWatch(node.loop().clock(), node.warnings(), figures);
         coordinators = new Coordinators(runtime, questions);
         starts = new OffsetReset(catalog, finder, node.time(), node.features(), "no queue was changed");
-        api = new GroupRequests(node, settings, catalog, coordinators, finder, rewind);
+        hold = new LinkHold(runtime, catalog);
+        api = new GroupRequests(node, settings, catalog, coordinators, finder, rewind, hold);
+        copies = new CopyRequests(api, coordinators, catalog, rewind, hold);
+        CopyCodec.register(questions, copies);
         RelayCodec.register(questions, api.kafkaOffsets());
     }
 
@@ -61,6 +67,10 @@ public final class ConsumerGroups implements ReportingService, StagedOffsets {
     @Override
     public GroupApi api() {
         return api;
+    }
+
+    public CopiedOffsets copiedOffsets() {
+        return copies;
     }
 
     /** Asks the coordinator whether a consumer group has this name. The registry here must be current. */
@@ -110,10 +120,11 @@ public final class ConsumerGroups implements ReportingService, StagedOffsets {
         runtime.onRegistryChanged();
     }
 
-    /** Checks the offsets against breaks, and renews the metrics and warnings. */
+    /** Checks the offsets against breaks, ends the holds that are over, and renews the metrics and warnings. */
     @Override
     public void housekeep() {
         runtime.serving().values().forEach(rewind::housekeep);
+        runtime.serving().values().forEach(hold::housekeep);
         survey.run();
         limits.look(runtime.serving().values());
     }

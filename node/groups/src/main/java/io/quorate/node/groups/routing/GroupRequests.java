@@ -26,6 +26,8 @@ import io.quorate.node.groups.coordinator.MemberStream;
 import io.quorate.node.groups.coordinator.Staging;
 import io.quorate.node.groups.state.Command;
 import io.quorate.node.groups.state.Effect;
+import io.quorate.node.groups.state.Group;
+import io.quorate.node.groups.state.GroupRefusals;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -52,6 +54,7 @@ final class GroupRequests implements GroupApi {
     private final OffsetFinder finder;
     private final OffsetReset resets;
     private final OffsetRewind rewind;
+    private final LinkHold hold;
     private final QueueCatalog queues;
 
     GroupRequests(
@@ -60,13 +63,15 @@ final class GroupRequests implements GroupApi {
             TopicCatalog catalog,
             Coordinators coordinators,
             OffsetFinder finder,
-            OffsetRewind rewind) {
+            OffsetRewind rewind,
+            LinkHold hold) {
         this.settings = settings;
         this.catalog = catalog;
         this.coordinators = coordinators;
         this.attempts = coordinators.runtime().attempts();
         this.finder = finder;
         this.rewind = rewind;
+        this.hold = hold;
         this.resets = new OffsetReset(catalog, finder, node.time(), node.features(), "nothing was reset");
         this.queues = node.registry().queues();
     }
@@ -83,9 +88,7 @@ final class GroupRequests implements GroupApi {
         return answer -> coordinators.find(
                 group,
                 creates,
-                found -> found.orRefuse(
-                        answer,
-                        coordinator -> rewind.unlessMoving(group, answer, () -> step.accept(coordinator, answer))));
+                found -> found.orRefuse(answer, coordinator -> unlessBusy(coordinator, group, answer, step)));
     }
 
     /** Like {@link #atCoordinator}, with a current registry. An older one might take a deleted topic for its successor. */
@@ -93,7 +96,28 @@ final class GroupRequests implements GroupApi {
             String group, boolean creates, BiConsumer<Coordinator, Consumer<Result<T>>> step) {
         return atCoordinator(group, creates, (coordinator, answer) -> coordinators
                 .runtime()
-                .whenCurrent(answer, () -> rewind.unlessMoving(group, answer, () -> step.accept(coordinator, answer))));
+                .whenCurrent(answer, () -> unlessBusy(coordinator, group, answer, step)));
+    }
+
+    /** A request is repeated while the coordinator itself changes the group. */
+    private <T> void unlessBusy(
+            Coordinator coordinator,
+            String group,
+            Consumer<Result<T>> answer,
+            BiConsumer<Coordinator, Consumer<Result<T>>> step) {
+        rewind.unlessMoving(
+                group,
+                answer,
+                () -> hold.unlessEnding(coordinator, group, answer, () -> step.accept(coordinator, answer)));
+    }
+
+    /** For a request that joins a group or changes its offsets. The retries of waiting clients must not fill the log. */
+    Result<Boolean> requireUsable(Coordinator coordinator, String group) {
+        return coordinator
+                .group(group)
+                .filter(Group::isHeld)
+                .<Result<Boolean>>map(held -> new Result.Refused<>(GroupRefusals.held(held)))
+                .orElseGet(() -> requireOwnName(coordinator, group));
     }
 
     /** Refuses a request that would create a group with the name of a queue. If both are created at once, both work. */
@@ -148,7 +172,7 @@ final class GroupRequests implements GroupApi {
         MemberStream stream = new MemberStream(sink);
         Attempts.Step<Boolean> step = atCoordinator(hello.group(), true, (coordinator, done) -> coordinators
                 .requireWideUnless(RequestChecks.isNarrow(hello), RequestChecks.WIDE_MEMBERS)
-                .flatMap(on -> requireOwnName(coordinator, hello.group()))
+                .flatMap(on -> requireUsable(coordinator, hello.group()))
                 .orRefuse(done, on -> join(coordinator, hello, stream, done)));
         serve(
                 RequestChecks.hello(hello, settings),
@@ -224,7 +248,7 @@ final class GroupRequests implements GroupApi {
                 && commit.offsets().stream()
                         .anyMatch(offset -> offset.partition().groupId() == 0);
         BiConsumer<Coordinator, Consumer<Result<List<Long>>>> step =
-                (coordinator, done) -> requireOwnName(coordinator, commit.group())
+                (coordinator, done) -> requireUsable(coordinator, commit.group())
                         .orRefuse(done, own -> commit(coordinator, commit, source, done));
         serve(
                 RequestChecks.commit(commit).or(() -> RequestChecks.source(source)),
@@ -336,7 +360,7 @@ final class GroupRequests implements GroupApi {
                 RequestChecks.reset(reset),
                 QUERY_BYTES + (long) ITEM_BYTES * reset.targets().size(),
                 answer,
-                withCurrentTopics(reset.group(), true, (coordinator, done) -> requireOwnName(coordinator, reset.group())
+                withCurrentTopics(reset.group(), true, (coordinator, done) -> requireUsable(coordinator, reset.group())
                         .orRefuse(done, own -> resets.run(coordinator, reset, done))));
     }
 

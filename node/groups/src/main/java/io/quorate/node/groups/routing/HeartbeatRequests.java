@@ -27,7 +27,9 @@ record HeartbeatRequests(GroupRequests requests, Coordinators coordinators) impl
                 answer,
                 requests.atCoordinator(beat.group(), true, (coordinator, done) -> coordinators
                         .require(Feature.KAFKA_GROUPS, "Kafka's consumer groups")
-                        .flatMap(on -> requests.requireOwnName(coordinator, beat.group()))
+                        .flatMap(on -> beat.sender().epoch() == JOIN
+                                ? requests.requireUsable(coordinator, beat.group())
+                                : requests.requireOwnName(coordinator, beat.group()))
                         .orRefuse(done, on -> coordinator.heartbeats().heartbeat(beat, allowed, done))));
     }
 

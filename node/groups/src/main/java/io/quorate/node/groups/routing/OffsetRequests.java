@@ -61,7 +61,7 @@ record OffsetRequests(GroupRequests requests, Coordinators coordinators, TopicCa
             Consumer<Result<List<Optional<Refusal>>>> answer) {
         BiConsumer<Coordinator, Consumer<Result<List<Optional<Refusal>>>>> step = (coordinator, done) -> coordinators
                 .require(Feature.KAFKA_GROUPS, "the commits of Kafka's clients")
-                .flatMap(on -> requests.requireOwnName(coordinator, group))
+                .flatMap(on -> requests.requireUsable(coordinator, group))
                 .orRefuse(done, on -> replace(coordinator, group, sender, offsets, source, done));
         // Members commit without the metadata leader, unless they name a partition that this node does not know.
         boolean isKnown = sender.isMember()

@@ -3,6 +3,7 @@ package io.quorate.node.groups.state;
 
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.cluster.namespace.CopiedLimits;
+import io.quorate.node.groups.api.CopiedOffsets.Stamp;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.api.OffsetApi;
 import io.quorate.node.replication.transaction.TransactionEnd;
@@ -38,7 +39,9 @@ public sealed interface Command {
         STAGE,
         END,
         REWIND_STAGED,
-        COPY_LIMITS
+        COPY_LIMITS,
+        COPY,
+        END_HOLD
     }
 
     Kind kind();
@@ -231,6 +234,29 @@ public sealed interface Command {
         @Override
         public String group() {
             return "";
+        }
+    }
+
+    /**
+     * Stores the offsets that a link has copied, and holds the group. Presumes that no client has used the group, and that
+     * it has no later stamp.
+     */
+    record Copy(String group, Stamp stamp, List<NewOffset> offsets) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.COPY;
+        }
+    }
+
+    /**
+     * Lets clients use a copied group.
+     *
+     * @param partitions not linked any more; presumes that the group has no offset in another one
+     */
+    record EndHold(String group, List<Long> partitions) implements Command {
+        @Override
+        public Kind kind() {
+            return Kind.END_HOLD;
         }
     }
 

@@ -2,6 +2,7 @@
 package io.quorate.node.groups.state;
 
 import io.quorate.node.cluster.namespace.CopiedLimits;
+import io.quorate.node.groups.api.CopiedOffsets.Stamp;
 import io.quorate.node.groups.api.OffsetApi;
 import io.quorate.node.groups.state.Usage.Capacity;
 import io.quorate.node.replication.group.FieldReader;
@@ -17,7 +18,7 @@ import java.util.List;
  * commands. A command is its group, its code, and the other components of its record in their order.
  *
  * <p>The codes 11 to 13 and 17 to 22, and the fifth cause of a leave, need feature level 2. The codes 23 to 26 need level 3.
- * A partition is named by its group id.
+ * The codes 27 and 28 need level 4. A partition is named by its group id.
  */
 public final class CommandCodec {
     /** Only entries of this version have the codes from 19 on. The first one raises the limit of text for good. */
@@ -52,6 +53,8 @@ public final class CommandCodec {
     private static final int END = 24;
     private static final int REWIND_STAGED = 25;
     private static final int COPY_LIMITS = 26;
+    private static final int COPY = 27;
+    private static final int END_HOLD = 28;
 
     record Batch(boolean isWide, Capacity capacity, boolean isTimeSure, List<Command> commands) {}
 
@@ -119,6 +122,11 @@ public final class CommandCodec {
             case END -> MarkerCodec.write(out.number(END), ((Command.End) command).end());
             case REWIND_STAGED -> writeOffsets(out.number(REWIND_STAGED), ((Command.RewindStaged) command).breaks());
             case COPY_LIMITS -> ((Command.CopyLimits) command).limits().write(out.number(COPY_LIMITS));
+            case COPY -> {
+                Command.Copy copy = (Command.Copy) command;
+                yield writeOffsets(writeStamp(out.number(COPY), copy.stamp()), copy.offsets());
+            }
+            case END_HOLD -> out.number(END_HOLD).list(((Command.EndHold) command).partitions(), out::number);
             case RETAIN -> {
                 Command.Retain retain = (Command.Retain) command;
                 yield out.number(RETAIN).list(retain.groups(), out::text).number(retain.retiredGeneration());
@@ -201,6 +209,8 @@ public final class CommandCodec {
             case END -> new Command.End(MarkerCodec.readEnd(in));
             case REWIND_STAGED -> new Command.RewindStaged(group, readOffsets(in));
             case COPY_LIMITS -> new Command.CopyLimits(CopiedLimits.read(in));
+            case COPY -> new Command.Copy(group, readStamp(in), readOffsets(in));
+            case END_HOLD -> new Command.EndHold(group, in.list(in::number));
             case RETAIN -> new Command.Retain(in.list(in::text), in.number());
             case LEAVE -> new Command.Leave(group, in.text(), in.number(), in.constant(Command.Cause.values()));
             case ASSIGN ->
@@ -276,6 +286,14 @@ public final class CommandCodec {
                 group,
                 new OffsetApi.Sender(in.text(), in.text(), in.number() - 1),
                 in.list(() -> new Command.LastOffset(in.number(), in.number(), (int) (in.number() - 1), in.text())));
+    }
+
+    static FieldWriter writeStamp(FieldWriter out, Stamp stamp) {
+        return out.number(stamp.term()).number(stamp.round());
+    }
+
+    static Stamp readStamp(FieldReader in) {
+        return new Stamp(in.number(), in.number());
     }
 
     static FieldWriter writeProfile(FieldWriter out, Member.Profile member) {

@@ -2,6 +2,7 @@
 package io.quorate.node.groups.state;
 
 import io.quorate.node.api.OpenTransaction;
+import io.quorate.node.groups.api.CopiedOffsets.Stamp;
 import io.quorate.node.groups.api.GroupDescription.Kind;
 import io.quorate.node.groups.api.GroupOffsets.Committed;
 import io.quorate.node.groups.state.Usage.Limit;
@@ -73,6 +74,12 @@ public final class Group {
     long generation;
     long usedMillis;
 
+    /** That of the last copy; empty unless the group is purely a copy. */
+    Optional<Stamp> stamp = Optional.empty();
+
+    /** Only a group with a stamp can be held. */
+    boolean isHeld;
+
     Group(String name, long generation, Usage usage) {
         this.name = name;
         this.generation = generation;
@@ -100,6 +107,11 @@ public final class Group {
     /** The cluster's time of the last use, from which expiry counts; 0 if the clocks were in doubt then. */
     public long usedMillis() {
         return usedMillis;
+    }
+
+    /** Whether a link may still change the offsets. The group then refuses its clients, and does not expire. */
+    public boolean isHeld() {
+        return isHeld;
     }
 
     public SortedMap<String, Member> members() {
@@ -328,6 +340,8 @@ public final class Group {
         copy.kind = kind;
         copy.round = round;
         copy.usedMillis = usedMillis;
+        copy.stamp = stamp;
+        copy.isHeld = isHeld;
         copy.members.putAll(members);
         copy.seats.putAll(seats);
         copy.owners.putAll(owners);

@@ -3,6 +3,7 @@ package io.quorate.node.groups.state;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.groups.api.CopiedOffsets.Stamp;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.api.GroupDescription.Kind;
 import io.quorate.node.groups.api.OffsetApi;
@@ -10,6 +11,7 @@ import io.quorate.node.groups.api.OffsetApi;
 /** The refusals of requests about consumer groups. Each names its group in the metadata. */
 public final class GroupRefusals {
     private static final long STAGED_RETRY_MILLIS = 20;
+    private static final long HELD_RETRY_MILLIS = 250;
 
     private GroupRefusals() {}
 
@@ -84,6 +86,29 @@ public final class GroupRefusals {
                         "has offsets in a transaction that has not ended; send again, or abort it;"
                                 + " 'quorate transaction list' shows it")
                 .retryAfter(STAGED_RETRY_MILLIS);
+    }
+
+    public static Refusal held(Group group) {
+        return of(
+                        Reason.TOPIC_LINKED,
+                        group.name(),
+                        "has offsets that a link still copies; send again, or end the wait with 'quorate link promote'")
+                .retryAfter(HELD_RETRY_MILLIS);
+    }
+
+    static Refusal usedHere(Group group) {
+        return of(
+                Reason.GROUP_CONFLICT,
+                group.name(),
+                "was used by clients of this cluster, so a link does not overwrite its offsets;"
+                        + " stop and delete the group here, or at the source");
+    }
+
+    static Refusal laterCopy(Group group, Stamp later) {
+        return of(
+                Reason.FENCED,
+                group.name(),
+                "has a later copy of its offsets, from round " + later.round() + " of term " + later.term());
     }
 
     static Refusal stillRead(Group group, String topic) {

@@ -139,7 +139,17 @@ public final class GroupStateMachine implements StateMachine {
             }
             group = new Group(command.group(), retiredGeneration + 1, usage);
         }
+        boolean isUse = CopyRules.isUseByClient(command);
+        if (isUse && group.isHeld) {
+            return new Result.Refused<>(GroupRefusals.held(group));
+        }
+        if (command instanceof Command.Copy && !isNew && group.stamp.isEmpty()) {
+            return new Result.Refused<>(GroupRefusals.usedHere(group));
+        }
         Result<Effect> result = change(group, command, timeMillis);
+        if (isUse && result instanceof Result.Ok<Effect>) {
+            group.stamp = Optional.empty();
+        }
         if (result instanceof Result.Ok<Effect> && !(command instanceof Command.Forget)) {
             group.usedMillis = isTimeSure ? timeMillis : 0;
             if (isNew) {
@@ -206,7 +216,7 @@ public final class GroupStateMachine implements StateMachine {
         }
         boolean creates =
                 switch (command.kind()) {
-                    case JOIN, SUBSCRIBE, CLASSIC_JOIN, COMMIT, REPLACE, STAGE, RESET -> true;
+                    case JOIN, SUBSCRIBE, CLASSIC_JOIN, COMMIT, REPLACE, STAGE, RESET, COPY -> true;
                     case RESTATE,
                             RESTATE_PART,
                             RETAIN,
@@ -221,6 +231,7 @@ public final class GroupStateMachine implements StateMachine {
                             END,
                             REWIND_STAGED,
                             COPY_LIMITS,
+                            END_HOLD,
                             CLASSIC_BEGIN,
                             CLASSIC_SYNC -> false;
                 };
@@ -239,6 +250,8 @@ public final class GroupStateMachine implements StateMachine {
             case DELETE_OFFSETS -> OffsetRules.delete(group, (Command.DeleteOffsets) command);
             case STAGE -> StagingRules.stage(group, (Command.Stage) command, timeMillis);
             case REWIND_STAGED -> StagingRules.rewind(group, (Command.RewindStaged) command, timeMillis);
+            case COPY -> CopyRules.copy(group, (Command.Copy) command, timeMillis);
+            case END_HOLD -> CopyRules.endHold(group, (Command.EndHold) command);
             case JOIN -> {
                 Command.Join join = (Command.Join) command;
                 yield ManagedRules.join(group, join.member(), join.formerIds());
@@ -259,7 +272,7 @@ public final class GroupStateMachine implements StateMachine {
             }
             case EXPIRE -> {
                 Command.Expire expire = (Command.Expire) command;
-                yield expire.usedMillis() == group.usedMillis
+                yield expire.usedMillis() == group.usedMillis && !group.isHeld
                         ? delete(group)
                         : new Result.Refused<>(GroupRefusals.overtaken(group));
             }

@@ -171,7 +171,7 @@ final class OffsetRules {
     }
 
     /** Only growth counts, so the groups of a full coordinator go on committing. */
-    private static Optional<Refusal> whyFull(Group group, List<NewOffset> offsets) {
+    static Optional<Refusal> whyFull(Group group, List<NewOffset> offsets) {
         int more = 0;
         long moreBytes = 0;
         for (NewOffset offset : offsets) {
@@ -183,7 +183,7 @@ final class OffsetRules {
         return tooMany.isPresent() ? tooMany : group.usage().whyNoText(group, moreBytes);
     }
 
-    private static void store(Group group, List<NewOffset> offsets, long sequence, long timeMillis) {
+    static void store(Group group, List<NewOffset> offsets, long sequence, long timeMillis) {
         for (NewOffset offset : offsets) {
             group.put(offset.partition(), storedOf(offset, sequence, timeMillis));
         }

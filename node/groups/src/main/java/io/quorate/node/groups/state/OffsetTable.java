@@ -9,6 +9,7 @@ import io.quorate.raft.log.Payload;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +72,18 @@ public final class OffsetTable {
             }
         }
         return ids;
+    }
+
+    /** Stops at the first partition that passes. */
+    public boolean hasPartition(LongPredicate test) {
+        for (Payload page : pages.values()) {
+            for (FieldReader in = reader(page); in.remaining() > 0; skip(in)) {
+                if (test.test(in.number())) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     /** In rising order. The action must not change the table. */

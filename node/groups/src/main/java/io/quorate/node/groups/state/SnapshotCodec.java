@@ -17,7 +17,8 @@ import java.util.Optional;
  *
  * <p>A group has its name, generation, kind, time of last use, the round of a classic group, its members, their parts in that
  * round, owners and offsets. Version 2 adds the leader epoch of each offset, the subscription of each KIP-848 member, and an
- * unfinished restatement. Version 3 adds the staged offsets with their transactions.
+ * unfinished restatement. Version 3 adds the staged offsets with their transactions. Version 5 ends each group with its
+ * stamp and whether it is held, if it is purely a copy.
  */
 final class SnapshotCodec {
 
@@ -26,6 +27,9 @@ final class SnapshotCodec {
 
     /** Version 3 with the limits of namespaces at the end. Only a state that has some is written in it. */
     private static final int LIMITS_VERSION = 4;
+
+    /** Version 4 with the stamps of copied groups. Only a state that has some is written in it. */
+    private static final int STAMPS_VERSION = 5;
     /**
      * @param isWide whether the version is 2 or higher, which has further fields
      * @param parts the first bytes of a restatement that has not ended
@@ -36,14 +40,15 @@ final class SnapshotCodec {
     private SnapshotCodec() {}
 
     static Payload encode(State state) {
-        boolean hasLimits = !state.limits().isEmpty();
+        boolean hasStamps = state.groups().stream().anyMatch(group -> group.stamp.isPresent());
+        boolean hasLimits = hasStamps || !state.limits().isEmpty();
         boolean hasStaged = hasLimits
                 || state.groups().stream().anyMatch(group -> !group.staged().isEmpty());
         FieldWriter out = hasStaged
-                ? new FieldWriter().number(hasLimits ? LIMITS_VERSION : STAGED_VERSION)
+                ? new FieldWriter().number(hasStamps ? STAMPS_VERSION : hasLimits ? LIMITS_VERSION : STAGED_VERSION)
                 : CommandCodec.writeVersion(new FieldWriter(), state.isWide());
         out.number(state.retiredGeneration())
-                .list(state.groups(), group -> write(out, group, state.isWide(), hasStaged));
+                .list(state.groups(), group -> write(out, group, state.isWide(), hasStaged, hasStamps));
         if (state.isWide()) {
             out.list(state.parts(), out::bytes);
         }
@@ -54,7 +59,7 @@ final class SnapshotCodec {
         return encode(new State(isWide, 0, List.of(group), List.of(), CopiedLimits.NONE));
     }
 
-    private static void write(FieldWriter out, Group group, boolean isWide, boolean hasStaged) {
+    private static void write(FieldWriter out, Group group, boolean isWide, boolean hasStaged, boolean hasStamps) {
         out.text(group.name())
                 .number(group.generation)
                 .flag(group.kind == Kind.CLASSIC)
@@ -88,25 +93,31 @@ final class SnapshotCodec {
                             each -> OffsetTable.write(
                                     MarkerCodec.write(out, each.transaction()), each.offset(), true)));
         }
+        if (hasStamps) {
+            out.flag(group.stamp.isPresent());
+            group.stamp.ifPresent(stamp -> CommandCodec.writeStamp(out, stamp).flag(group.isHeld));
+        }
     }
 
     /** @param usage counts the decoded groups */
     static State decode(Payload snapshot, Usage usage) {
         FieldReader in = new FieldReader(snapshot, "the snapshot of a coordinator");
         long version = in.number();
-        boolean hasStaged = version == STAGED_VERSION || version == LIMITS_VERSION;
+        boolean hasStamps = version == STAMPS_VERSION;
+        boolean hasLimits = hasStamps || version == LIMITS_VERSION;
+        boolean hasStaged = hasLimits || version == STAGED_VERSION;
         boolean isWide = hasStaged || CommandCodec.isWide(in, version);
         State state = new State(
                 isWide,
                 in.number(),
-                in.list(() -> readGroup(in, usage, isWide, hasStaged)),
+                in.list(() -> readGroup(in, usage, isWide, hasStaged, hasStamps)),
                 isWide ? in.list(in::bytes) : List.of(),
-                version == LIMITS_VERSION ? CopiedLimits.read(in) : CopiedLimits.NONE);
+                hasLimits ? CopiedLimits.read(in) : CopiedLimits.NONE);
         in.expectEnd();
         return state;
     }
 
-    private static Group readGroup(FieldReader in, Usage usage, boolean isWide, boolean hasStaged) {
+    private static Group readGroup(FieldReader in, Usage usage, boolean isWide, boolean hasStaged, boolean hasStamps) {
         Group group = new Group(in.text(), in.number(), usage);
         group.kind = in.flag() ? Kind.CLASSIC : Kind.MANAGED;
         group.usedMillis = in.number();
@@ -124,6 +135,10 @@ final class SnapshotCodec {
             in.each(() -> group.setStaged(
                     in.number(),
                     in.list(() -> new Group.Staged(MarkerCodec.readOpen(in), OffsetTable.read(in, true)))));
+        }
+        if (hasStamps && in.flag()) {
+            group.stamp = Optional.of(CommandCodec.readStamp(in));
+            group.isHeld = in.flag();
         }
         return group;
     }

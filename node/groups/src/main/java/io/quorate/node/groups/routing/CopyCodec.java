@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.groups.routing;
+
+import io.quorate.internal.v1.CopyGroupsRequest;
+import io.quorate.internal.v1.CopyGroupsResponse;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.ask.ProtobufKind;
+import io.quorate.node.cluster.ask.Questions;
+import io.quorate.node.groups.api.CopiedOffsets.Stamp;
+import io.quorate.node.groups.state.Command;
+import io.quorate.node.replication.group.GroupName;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Sends and answers the questions of {@link CopyRequests}. */
+final class CopyCodec {
+    private static final ProtobufKind<CopyGroupsRequest, CopyGroupsResponse> KIND =
+            new ProtobufKind<>(60, CopyGroupsRequest.parser(), CopyGroupsResponse.parser());
+
+    /** The coordinator holds a request for this long during an election. */
+    private static final long HOLD_MILLIS = 1_000;
+
+    private CopyCodec() {}
+
+    /** Answers for each command, in order. */
+    static void ask(
+            Questions questions,
+            GroupName home,
+            List<Command.Copy> commands,
+            Consumer<Result<List<Result<Boolean>>>> answer) {
+        CopyGroupsRequest.Builder request = CopyGroupsRequest.newBuilder().setPartition(home.partition());
+        for (Command.Copy command : commands) {
+            CopyGroupsRequest.Copy.Builder copy = request.addCopiesBuilder()
+                    .setGroup(command.group())
+                    .setTerm(command.stamp().term())
+                    .setRound(command.stamp().round());
+            command.offsets().forEach(offset -> copy.addOffsetsBuilder()
+                    .setGroupId(offset.partition())
+                    .setOffset(offset.offset())
+                    .setText(offset.text()));
+        }
+        questions.askLeader(
+                home,
+                KIND.question(request.build()),
+                HOLD_MILLIS,
+                result -> answer.accept(result.map(response -> response.getOutcomesList().stream()
+                        .map(CopyCodec::decode)
+                        .toList())));
+    }
+
+    static void register(Questions questions, CopyRequests here) {
+        KIND.register(
+                questions,
+                (request, answer) -> here.storeHere(
+                        request.getPartition(),
+                        request.getCopiesList().stream().map(CopyCodec::decode).toList(),
+                        result -> answer.accept(result.map(CopyCodec::encode))));
+    }
+
+    private static Command.Copy decode(CopyGroupsRequest.Copy copy) {
+        return new Command.Copy(
+                copy.getGroup(),
+                new Stamp(copy.getTerm(), copy.getRound()),
+                copy.getOffsetsList().stream()
+                        .map(offset ->
+                                new Command.NewOffset(offset.getGroupId(), offset.getOffset(), 0, offset.getText()))
+                        .toList());
+    }
+
+    private static Result<Boolean> decode(CopyGroupsResponse.Outcome outcome) {
+        if (outcome.getReason().isEmpty()) {
+            return new Result.Ok<>(true);
+        }
+        Reason reason = Arrays.stream(Reason.values())
+                .filter(known -> known.name().equals(outcome.getReason()))
+                .findFirst()
+                .orElse(Reason.INTERNAL);
+        return new Result.Refused<>(
+                new Refusal(reason, outcome.getMessage(), outcome.getMetadataMap(), outcome.getRetryAfterMs()));
+    }
+
+    private static CopyGroupsResponse encode(List<Result<Boolean>> results) {
+        CopyGroupsResponse.Builder response = CopyGroupsResponse.newBuilder();
+        for (Result<Boolean> result : results) {
+            CopyGroupsResponse.Outcome.Builder outcome = response.addOutcomesBuilder();
+            result.ifOkOrElse(
+                    stored -> {}, refusal -> outcome.setReason(refusal.reason().name())
+                            .setMessage(refusal.message())
+                            .putAllMetadata(refusal.metadata())
+                            .setRetryAfterMs(refusal.retryAfterMillis()));
+        }
+        return response.build();
+    }
+}

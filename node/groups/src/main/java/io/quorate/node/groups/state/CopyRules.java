@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.groups.state;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
+import io.quorate.node.groups.state.Command.NewOffset;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Applies the commands about offsets that a link copies. The hold is part of the state, so a client's command that was
+ * on its way during the first copy is refused too.
+ *
+ * <pre>
+ *   no group --Copy--&gt; held --EndHold--&gt; purely a copy --a client's use--&gt; ordinary, refuses each Copy
+ *                        ^--------Copy--------'
+ * </pre>
+ */
+final class CopyRules {
+    private CopyRules() {}
+
+    /** Whether a client joins or changes offsets with this command. */
+    static boolean isUseByClient(Command command) {
+        return switch (command.kind()) {
+            case JOIN, SUBSCRIBE, CLASSIC_JOIN, COMMIT, REPLACE, STAGE, DELETE_OFFSETS -> true;
+            case RESET -> !((Command.Reset) command).isAtBreak();
+            case RESTATE,
+                    RESTATE_PART,
+                    RETAIN,
+                    LEAVE,
+                    ASSIGN,
+                    RELEASE,
+                    FORGET,
+                    DELETE,
+                    EXPIRE,
+                    TOUCH,
+                    END,
+                    REWIND_STAGED,
+                    COPY_LIMITS,
+                    CLASSIC_BEGIN,
+                    CLASSIC_SYNC,
+                    COPY,
+                    END_HOLD -> false;
+        };
+    }
+
+    /** An equal stamp is taken, because a large copy comes in several commands. */
+    static Result<Effect> copy(Group group, Command.Copy copy, long timeMillis) {
+        // Only the last offset of a partition counts, also for the limits.
+        SortedMap<Long, NewOffset> last = new TreeMap<>();
+        copy.offsets().forEach(offset -> last.put(offset.partition(), offset));
+        List<NewOffset> offsets = List.copyOf(last.values());
+        Optional<Refusal> refusal = group.stamp
+                .filter(copy.stamp()::isBefore)
+                .map(later -> GroupRefusals.laterCopy(group, later))
+                .or(() -> OffsetRules.whyFull(group, offsets));
+        if (refusal.isPresent()) {
+            return new Result.Refused<>(refusal.get());
+        }
+        OffsetRules.store(group, offsets, 0, timeMillis);
+        group.stamp = Optional.of(copy.stamp());
+        group.isHeld = true;
+        return Effect.unchanged(group);
+    }
+
+    static Result<Effect> endHold(Group group, Command.EndHold end) {
+        Set<Long> unlinked = new TreeSet<>(end.partitions());
+        if (!group.partitionIds().allMatch(unlinked::contains)) {
+            return new Result.Refused<>(GroupRefusals.overtaken(group));
+        }
+        group.isHeld = false;
+        return Effect.unchanged(group);
+    }
+}
