@@ -95,7 +95,7 @@ class CopiedOffsetsTest {
         tellLinks();
     }
 
-    private static CopiedOffsets copiesOf(VirtualNode node) {
+    static CopiedOffsets copiesOf(VirtualNode node) {
         return node.sources()
                 .node()
                 .services()

@@ -8,6 +8,9 @@ import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.inspection.Page;
 import io.quorate.node.cluster.inspection.Visibility;
+import io.quorate.node.groups.api.CopiedOffsets;
+import io.quorate.node.groups.api.CopiedOffsets.Copy;
+import io.quorate.node.groups.api.CopiedOffsets.Stamp;
 import io.quorate.node.virtual.InspectedCluster;
 import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
@@ -142,6 +145,24 @@ class StuckGroupsTest {
 
         worker.commit(worker.partitions().get(0), 2).value();
         assertEquals(List.of(), causes());
+    }
+
+    @Test
+    @DisplayName("does not name a group that a link holds, which is explained as waiting for its promotion")
+    void heldByLink() {
+        append(orders, "a", "b");
+        billing.awaitPreferredCoordinator();
+        cluster.all().forEach(node -> CopiedOffsetsTest.copiesOf(node).holdWhile(topic -> true));
+        Copy copy = new Copy("billing", List.of(new CopiedOffsets.Offset("orders", 0, orders.groupId(), 1, "")));
+        CopiedOffsetsTest.copiesOf(cluster.node(1)).copy(new Stamp(1, 1), List.of(copy), results -> {});
+
+        cluster.run(NOTICED_MILLIS);
+
+        assertNoneIsStuck();
+        Explanation why = nodes.<ExplainResponse>ask(answer -> nodes.groups.explain("billing", ALL, answer))
+                .value()
+                .getExplanations(0);
+        assertTrue(why.getFindings(0).getSentence().contains("wait for the promotion"), why::toString);
     }
 
     @Test
