@@ -11,8 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -59,6 +61,9 @@ public final class PeerGuard {
 
     /** The disk that each peer's process was last rejected with, so that the log says it once. */
     private final SortedMap<NodeId, Storage> rejected = new TreeMap<>();
+
+    /** The peers whose only record rests on their word, until the registry names a disk for them. */
+    private final Set<NodeId> firstImpressions = new TreeSet<>();
 
     private final Claims claims = new Claims();
 
@@ -188,6 +193,10 @@ public final class PeerGuard {
             return false;
         }
         asking.remove(peer);
+        if (reliesOnNobody()) {
+            // An earlier process may have made these records. No entry comes before its leader's status.
+            firstImpressions.addAll(records.latest().nodes().keySet());
+        }
         Storage storage = new Storage(status.admission().getAsInt(), status.incarnation());
         Optional<Standing> removal = removalOf(peer, storage);
         if (removal.isPresent()) {
@@ -252,6 +261,9 @@ public final class PeerGuard {
 
     private void believe(NodeId peer, Storage storage, Optional<Stamp> stamp, Optional<KnownPeers.Known> certain) {
         claims.forget(peer);
+        if (certain.isEmpty()) {
+            firstImpressions.add(peer);
+        }
         note(
                 peer,
                 storage,
@@ -371,12 +383,14 @@ public final class PeerGuard {
                 return;
             }
             Storage storage = new Storage(registered.admission(), registered.incarnation());
+            boolean isFirstImpression = firstImpressions.remove(node);
             if (news
                     || known.get().storage().equals(storage)
                             && known.get().earlier().isPresent()) {
                 note(node, storage, Optional.empty(), Optional.empty());
-            } else if (registered.admission() > known.get().certain().admission()) {
-                // The peer claims a still higher number. The record to go back to moves up.
+            } else if (registered.admission() > known.get().certain().admission()
+                    || (isFirstImpression && !known.get().storage().equals(storage))) {
+                // The peer claims a still higher number. The registry's disk becomes the one to go back to.
                 put(
                         node,
                         known.get()

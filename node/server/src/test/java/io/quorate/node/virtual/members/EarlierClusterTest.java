@@ -161,10 +161,8 @@ class EarlierClusterTest {
         assertEquals(0, cluster.append(partition, VirtualCluster.plain("with node 2")).baseOffset);
     }
 
-    @Test
-    @DisplayName("can give the registry, with its own directory, to a joining node that has met it with the other one")
-    void metByJoiningNode() {
-        VirtualCluster cluster = secondCluster(3);
+    /** Node 4 waits to join, and meets node 2 on the earlier directory. Node 2 then runs on its own again. */
+    private void meetJoiningNode(VirtualCluster cluster) {
         cluster.node(2).kill();
         SimulatedDisk own = cluster.node(2).disk();
         cluster.node(2).restore(earlier.get(1));
@@ -175,7 +173,9 @@ class EarlierClusterTest {
         cluster.node(2).restore(own);
         cluster.node(2).start();
         cluster.run(5_000);
-        // Only node 2 can win the next election.
+    }
+
+    private static void electSecondNode(VirtualCluster cluster) {
         cluster.network()
                 .drop((from, message) -> from.value() != 2
                         && message instanceof PeerMessage.ForGroup raft
@@ -185,10 +185,39 @@ class EarlierClusterTest {
         leader.start();
         cluster.run(5_000);
         assertEquals(cluster.node(2), cluster.metadataLeader());
+    }
+
+    @Test
+    @DisplayName("can give the registry, with its own directory, to a joining node that has met it with the other one")
+    void metByJoiningNode() {
+        VirtualCluster cluster = secondCluster(3);
+        meetJoiningNode(cluster);
+        electSecondNode(cluster);
 
         cluster.change(new ClusterChange.AddNode(4, "peer-4:75")).value();
 
         cluster.await("node 4 to be ready", () -> cluster.node(4).api().isReady());
+    }
+
+    @Test
+    @DisplayName("can lead a node that has met it with a higher admission, and has stopped right after it had joined")
+    void metByNodeThatStopsEarly() {
+        VirtualCluster cluster = secondCluster(3, 2);
+        meetJoiningNode(cluster);
+        cluster.node(2).kill();
+        cluster.node(4).kill();
+        cluster.node(4).start();
+        cluster.change(new ClusterChange.AddNode(4, "peer-4:75")).value();
+        cluster.await("node 4 to be ready", () -> cluster.node(4).api().isReady());
+        cluster.run(50);
+        cluster.node(4).kill();
+        cluster.node(2).start();
+        cluster.run(5_000);
+        electSecondNode(cluster);
+
+        cluster.node(4).start();
+
+        cluster.await("node 4 to be ready again", () -> cluster.node(4).api().isReady());
     }
 
     @Test
