@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.archive.restore;
 
+import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.cluster.coordinator.CoordinatorRuntime;
@@ -34,8 +35,16 @@ final class Causes {
 
         private static final long serialVersionUID = 1L;
 
+        /** An end of the participant that leaves the entry out, and keeps all that the receipt promises. */
+        final transient Optional<ArchivedEnd> endBefore;
+
         private Lacking(String transaction) {
+            this(transaction, Optional.empty());
+        }
+
+        private Lacking(String transaction, Optional<ArchivedEnd> endBefore) {
             super(transaction);
+            this.endBefore = endBefore;
         }
     }
 
@@ -147,7 +156,12 @@ final class Causes {
         if (part.endIndex <= participant.index()) {
             boolean isDecided = decision.decidedIndex() != Decisions.NEVER;
             if (!isDecided && !mayBeTorn) {
-                throw new Lacking(part.transaction.name());
+                // The coordinator has vouched without the decision. So the end came after the time, whatever its stamp
+                // says.
+                throw new Lacking(
+                        part.transaction.name(),
+                        Optional.of(part.endBefore)
+                                .filter(end -> participant.isVouched() && coordinator.cut.isVouched()));
             }
             return isDecided && coordinator.cut.keep(decision.decidedIndex());
         }

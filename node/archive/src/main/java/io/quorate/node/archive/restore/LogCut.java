@@ -86,6 +86,7 @@ final class LogCut {
     private long heldBytes;
     private long index;
     private EntryId visited = EntryId.NONE;
+    private EntryId beforeVisited = EntryId.NONE;
     private long stampMillis;
 
     /** The latest stamp of a wrong clock within the receipt's entries. The causes after those are near it. */
@@ -182,6 +183,15 @@ final class LogCut {
         boolean isVouched =
                 visited.index() <= vouched.map(ArchivedEnd::getIndex).orElse(0L);
         return mayBeCause() || (isVouched && (isNearSetBack || stampMillis > writtenMillis));
+    }
+
+    /** During the scan: the vouched end, lowered to the entry before the present one. */
+    ArchivedEnd endBeforeVisited() {
+        return vouched.orElse(ArchivedEnd.getDefaultInstance()).toBuilder()
+                .setGroupId(name.groupId())
+                .setTerm(beforeVisited.term())
+                .setIndex(beforeVisited.index())
+                .build();
     }
 
     /** Moves the cut forward to an entry that the reader has seen. Returns whether it has moved. */
@@ -383,6 +393,7 @@ final class LogCut {
                     "has entry " + entry.id() + ", and its receipt names another",
                     null);
         }
+        beforeVisited = visited;
         visited = entry.id();
         // An entry that Raft has added, or that a wrong clock has stamped, counts as appended with the one before.
         boolean isStamped = entry.timestampMillis() > 0

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.archive.restore;
 
+import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.groups.state.Command;
@@ -34,6 +35,9 @@ abstract class Parts implements LogCut.Reader {
 
         long endIndex = Decisions.NEVER;
         boolean commits;
+
+        /** The entry before that of its end. */
+        ArchivedEnd endBefore = ArchivedEnd.getDefaultInstance();
 
         Part(OpenTransaction transaction) {
             this.transaction = transaction;
@@ -82,6 +86,7 @@ abstract class Parts implements LogCut.Reader {
         if (part != null && end.ends(part.transaction)) {
             open.remove(end.producerId());
             part.endIndex = index;
+            part.endBefore = cut.endBeforeVisited();
             part.commits = end.commit();
             if (end.commit() && isAhead) {
                 endedAhead.add(part);

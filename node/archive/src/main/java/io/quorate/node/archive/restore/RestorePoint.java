@@ -27,8 +27,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -42,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * the bucket, is a {@link StorageException}.
  */
 public final class RestorePoint {
+
+    /** Each attempt to leave out a late end reads the tails again. */
+    private static final int MAX_ATTEMPTS = 16;
 
     /** Reads several logs, perhaps at once. It returns when all are read, or throws the failure of one. */
     public interface Workers {
@@ -155,6 +158,20 @@ public final class RestorePoint {
             Collection<ArchivedEnd> flushed,
             Workers workers,
             PlanMemory memory) {
+        this(folder, millis, terms, isWanted, ending, flushed, Map.of(), workers, memory);
+    }
+
+    /** @param lowered by group id: ends that take the place of the receipt's */
+    private RestorePoint(
+            Folder folder,
+            long millis,
+            Terms terms,
+            Predicate<GroupName> isWanted,
+            List<GroupName> ending,
+            Collection<ArchivedEnd> flushed,
+            Map<Long, ArchivedEnd> lowered,
+            Workers workers,
+            PlanMemory memory) {
         flushed.forEach(end -> flushedEnds.put(end.getGroupId(), end));
         this.workers = workers;
         this.memory = memory;
@@ -164,6 +181,7 @@ public final class RestorePoint {
         this.terms = terms;
         this.receipt = terms.isPastReceipt() ? Optional.empty() : folder.receiptFor(millis);
         receipt.ifPresent(found -> found.getEndsList().forEach(end -> ends.put(end.getGroupId(), end)));
+        ends.putAll(lowered);
         earlierReceipt().ifPresent(found -> found.getEndsList().forEach(end -> earlierEnds.put(end.getGroupId(), end)));
         LogCut ofRegistry = cutOf(GroupName.METADATA);
         Groups groups = new Groups();
@@ -289,30 +307,47 @@ public final class RestorePoint {
         if (atMillis.isPresent() && !terms.isPastReceipt() && !folder.covers(atMillis.getAsLong())) {
             throw Folder.outside(atMillis.getAsLong(), List.of(folder));
         }
-        LongFunction<RestorePoint> at = millis -> new RestorePoint(
+        BiFunction<Long, Map<Long, ArchivedEnd>, RestorePoint> at = (millis, lowered) -> new RestorePoint(
                 folder,
                 millis,
                 terms,
                 any -> true,
                 List.of(),
                 List.of(),
+                lowered,
                 workers,
                 new PlanMemory(workers.memoryBytes()));
         try {
-            return atMillis.isPresent() ? at.apply(atMillis.getAsLong()) : latest(folder, at);
+            return atMillis.isPresent() ? withoutLateEnds(atMillis.getAsLong(), at) : latest(folder, at);
         } catch (Causes.Lacking lacking) {
             throw torn(atMillis.orElse(folder.untilMillis()), lacking);
         }
     }
 
     /** Takes the last receipt, or one just before if that tears a transaction. */
-    private static RestorePoint latest(Folder folder, LongFunction<RestorePoint> at) {
+    private static RestorePoint latest(Folder folder, BiFunction<Long, Map<Long, ArchivedEnd>, RestorePoint> at) {
         int last = folder.receipts().size() - 1;
         for (int back = 0; ; back++) {
             try {
-                return at.apply(folder.receipts().get(last - back).untilMillis());
+                return withoutLateEnds(folder.receipts().get(last - back).untilMillis(), at);
             } catch (Causes.Lacking lacking) {
                 if (back == Math.min(last, ArchiveSetup.LAST_RECEIPTS - 1)) {
+                    throw lacking;
+                }
+            }
+        }
+    }
+
+    /** A wrong clock can keep the end of a transaction that was decided only after the time. This cuts before such ends. */
+    private static RestorePoint withoutLateEnds(
+            long millis, BiFunction<Long, Map<Long, ArchivedEnd>, RestorePoint> at) {
+        Map<Long, ArchivedEnd> lowered = new TreeMap<>();
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return at.apply(millis, lowered);
+            } catch (Causes.Lacking lacking) {
+                ArchivedEnd end = lacking.endBefore.orElseThrow(() -> lacking);
+                if (end.equals(lowered.put(end.getGroupId(), end)) || attempt == MAX_ATTEMPTS) {
                     throw lacking;
                 }
             }
@@ -324,8 +359,16 @@ public final class RestorePoint {
         try {
             return Optional.of(latest(
                     folder,
-                    at -> new RestorePoint(
-                            folder, at, Terms.SHORT, isWanted, List.of(), flushedEnds.values(), workers, memory)));
+                    (at, lowered) -> new RestorePoint(
+                            folder,
+                            at,
+                            Terms.SHORT,
+                            isWanted,
+                            List.of(),
+                            flushedEnds.values(),
+                            lowered,
+                            workers,
+                            lowered.isEmpty() ? memory : memory.rest())));
         } catch (Causes.Lacking lacking) {
             return Optional.empty();
         }

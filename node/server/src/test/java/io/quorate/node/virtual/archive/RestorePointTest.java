@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.ArchiveReceipt;
+import io.quorate.internal.v1.ArchivedEnd;
 import io.quorate.internal.v1.TransactionOutcome;
 import io.quorate.internal.v1.TransactionalId;
 import io.quorate.logstore.Snapshot;
@@ -603,6 +605,49 @@ class RestorePointTest {
         withFaultsOf(
                 log.shelf().keyOf(log.packsByFirstIndex(startIndex).get(0).name()),
                 () -> assertEquals(3, endOf(latest(), CompactedTopic.TABLE)));
+    }
+
+    @Test
+    @DisplayName("leaves out the end of a transaction that is stamped in time, if the last receipt lacks its decision")
+    void endBeyondVouchedDecision() {
+        TransactionalWriter writer = new TransactionalWriter(cluster, "writer");
+        writer.write(right, "first=1");
+        writer.commit();
+        archived.awaitReceipt();
+        List<ArchivedEnd> early = folder().last().getEndsList();
+        writer.write(right, "second=1");
+        writer.commit();
+        archived.awaitReceipt();
+        Folder real = folder();
+        ArchiveReceipt.Builder receipt = real.last().toBuilder();
+        // The coordinators have vouched early in the round, and have archived nothing since.
+        cutsOf(latest(), TransactionApi.TOPIC).toList().forEach(coordinator -> {
+            long groupId = coordinator.name().groupId();
+            ArchivedEnd end = early.stream()
+                    .filter(each -> each.getGroupId() == groupId)
+                    .findFirst()
+                    .orElseThrow();
+            receipt.getEndsBuilderList().stream()
+                    .filter(each -> each.getGroupId() == groupId)
+                    .forEach(each -> each.mergeFrom(end));
+            ArchivedLog log = real.logOf(groupId);
+            log.shelf()
+                    .delete(log.items().stream()
+                            .filter(item -> item.at().lastIndex() > end.getIndex())
+                            .map(ArchivedLog.Item::name)
+                            .toList());
+        });
+
+        RestorePoint point = RestorePoint.find(
+                new Folder(archived.bucket, real.id(), real.receipts(), receipt.build()),
+                OptionalLong.empty(),
+                RestorePoint.Workers.ONE);
+
+        PartitionReplay replay = new PartitionReplay(
+                cutsOf(point, right.topic()).findFirst().orElseThrow().name());
+        cutsOf(point, right.topic()).forEach(cut -> cut.forEachEntry(replay::apply));
+        assertEquals(real.untilMillis(), point.millis());
+        assertEquals(1, replay.transactions().stableOffset(endOf(point, right)));
     }
 
     /** The folder, as if the round of its last receipt had begun at this time, and it had only one earlier receipt. */
