@@ -80,6 +80,7 @@ class ArchitectureTest {
             "timestamps",
             "transaction",
             "queue",
+            "link",
             "partition",
             "keys",
             "delivery",

@@ -39,7 +39,7 @@ public record BatchHeader(
     /** Version 2 of the format: Kafka's layout, with compression and null values. */
     public static final byte VERSION_2 = 2;
 
-    private static final int VERSION_AT = 4;
+    static final int VERSION_AT = 4;
 
     /** The sequences of version 2 start again at 0 after this many records. */
     private static final long SEQUENCE_CYCLE = 1L << 31;

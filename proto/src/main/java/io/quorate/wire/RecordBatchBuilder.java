@@ -22,6 +22,7 @@ public final class RecordBatchBuilder {
     private byte[] array;
     private int size;
     private int count;
+    private int holes;
     private long baseTimestamp;
     private long maxTimestamp;
 
@@ -134,7 +135,7 @@ public final class RecordBatchBuilder {
         array[at++] = 0;
         at = Varint.write(array, at, zigzag);
         if (version == BatchHeader.VERSION_2) {
-            at = Varint.write(array, at, stored(count));
+            at = Varint.write(array, at, stored(count + holes));
         }
         at = copy(key, Varint.write(array, at, storedKeyLength(key)));
         at = writeWithLength(value, at);
@@ -147,6 +148,17 @@ public final class RecordBatchBuilder {
         baseTimestamp = count == 0 ? timestamp : baseTimestamp;
         maxTimestamp = Math.max(maxTimestamp, timestamp);
         count++;
+    }
+
+    /**
+     * Leaves this many offsets without a record. It needs version 2, and a record before and after it. A cluster takes no such
+     * batch from a producer.
+     */
+    public void leaveHole(int offsets) {
+        if (version != BatchHeader.VERSION_2 || count == 0) {
+            throw new IllegalStateException("a hole must follow a record in a batch of version 2");
+        }
+        holes = Math.addExact(holes, offsets);
     }
 
     /**
@@ -243,7 +255,7 @@ public final class RecordBatchBuilder {
                         baseTimestamp,
                         maxTimestamp,
                         version)
-                .write(array, 0);
+                .write(array, holes);
     }
 
     /** Null and empty have the same size. */
@@ -265,7 +277,7 @@ public final class RecordBatchBuilder {
     private long bodyBytes(
             long zigzag, byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers, byte[][] names) {
         long bytes = 1L + Varint.sizeOf(zigzag);
-        bytes += version == BatchHeader.VERSION_2 ? Varint.sizeOf(stored(count)) : 0;
+        bytes += version == BatchHeader.VERSION_2 ? Varint.sizeOf(stored(count + holes)) : 0;
         bytes += Varint.sizeOf(storedKeyLength(key)) + Math.max(0, lengthOf(key));
         bytes += withLength(lengthOf(value));
         bytes += Varint.sizeOf(stored(names.length));

@@ -22,7 +22,7 @@ import java.nio.ByteBuffer;
  *  43    8 producerId       1 or more; -1: not idempotent
  *  51    2 producerEpoch    0 or more; ignored without a producer
  *  53    4 baseSequence     0 or more; ignored without a producer
- *  57    4 recordCount      1 or more
+ *  57    4 recordCount      1 or more; 0 in a {@linkplain Holes skip}
  *  61      records          compressed as a whole; see {@link RecordBatch}
  * </pre>
  *
@@ -87,6 +87,11 @@ final class Version2Header {
         if (actual != expected) {
             throw new InvalidBatchException("batch has " + field + " " + actual + " instead of " + expected);
         }
+    }
+
+    /** Never negative, so that {@link #verify} rejects a header whose last offset delta is too low. */
+    static int holes(ByteBuffer bytes, int start) {
+        return Math.max(0, bytes.getInt(start + 23) + 1 - bytes.getInt(start + 57));
     }
 
     static BatchHeader read(ByteBuffer batch) {

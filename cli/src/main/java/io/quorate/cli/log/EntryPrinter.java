@@ -14,6 +14,7 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchHeader;
 import io.quorate.wire.Compression;
+import io.quorate.wire.Holes;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
@@ -58,7 +59,7 @@ final class EntryPrinter implements EntryVisitor {
             printText(entry);
         }
         if (records && entry.typeCode() == EntryType.RECORDS.code()) {
-            entry.payload().ifPresent(payload -> printRecords(entry.index(), entry.baseOffset(), 0, payload));
+            entry.payload().ifPresent(payload -> printRecords(entry.index(), entry.baseOffset(), payload));
         } else if (records && entry.typeCode() == EntryType.COMMAND.code()) {
             entry.payload().stream()
                     .flatMap(payload -> QueueEntries.describe(entry, payload).stream())
@@ -138,8 +139,7 @@ final class EntryPrinter implements EntryVisitor {
                     + batch.payload().size() + "\t-\tverified,packed");
         }
         if (records) {
-            int holes = (int) (batch.nextOffset() - batch.baseOffset() - batch.recordCount());
-            printRecords(null, batch.baseOffset(), holes, batch.payload());
+            printRecords(null, batch.baseOffset(), batch.payload());
         }
         return ++printed < limit;
     }
@@ -172,7 +172,15 @@ final class EntryPrinter implements EntryVisitor {
     }
 
     /** Prints the records of a batch, up to the first one that cannot be read. A packed batch has no index. */
-    private void printRecords(@Nullable Long index, long baseOffset, int holes, Payload payload) {
+    private void printRecords(@Nullable Long index, long baseOffset, Payload payload) {
+        int holes = Holes.countIn(payload.array(), payload.arrayOffset(), payload.size());
+        if (Holes.isSkip(payload.array(), payload.arrayOffset(), payload.size(), holes)) {
+            terminal.println(
+                    format == OutputFormat.JSON
+                            ? Json.write(Json.object("index", index, "skippedOffsets", holes))
+                            : "\tno records: a link has skipped to offset " + (baseOffset + holes));
+            return;
+        }
         try {
             RecordBatch batch =
                     RecordBatch.at(baseOffset, holes, payload.array(), payload.arrayOffset(), payload.size());

@@ -8,6 +8,7 @@ import io.quorate.logstore.LogInspection.StoredEntry;
 import io.quorate.logstore.LogReport;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.Payload;
+import io.quorate.wire.Holes;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordCursor;
@@ -54,8 +55,12 @@ final class RecordCheck implements EntryVisitor {
     }
 
     private void check(StoredEntry entry, Payload batch) {
+        if (Holes.isSkip(batch.array(), batch.arrayOffset(), batch.size(), entry.recordCount())) {
+            return;
+        }
+        int holes = Holes.countIn(batch.array(), batch.arrayOffset(), batch.size());
         try {
-            RecordCursor cursor = RecordBatch.of(batch.array(), batch.arrayOffset(), batch.size())
+            RecordCursor cursor = RecordBatch.at(0, holes, batch.array(), batch.arrayOffset(), batch.size())
                     .cursor();
             while (cursor.next()) {
                 // The cursor checks each record that it passes.

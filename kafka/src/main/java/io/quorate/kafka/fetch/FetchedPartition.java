@@ -190,7 +190,7 @@ final class FetchedPartition {
         Optional<Brokers.Leader> leader = refusal.reason() == Reason.NOT_LEADER
                 ? fetcher.context.brokers().leaderOf(fetcher.listener(), topic, key.partition())
                 : Optional.empty();
-        boolean isUrgent = refusal.reason() != Reason.ARCHIVE_UNAVAILABLE;
+        boolean isUrgent = refusal.reason() != Reason.ARCHIVE_UNAVAILABLE && refusal.reason() != Reason.TOPIC_LINKED;
         fail(new Failure(isGone && key.hasId() ? Errors.UNKNOWN_TOPIC_ID : error, leader, isUrgent));
     }
 

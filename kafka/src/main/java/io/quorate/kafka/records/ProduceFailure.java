@@ -11,8 +11,9 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * The error that a producer gets for a batch.
  *
- * <p>NOT_ENOUGH_REPLICAS means that too few disks have room, or that the node has no contact with a majority. The retry
- * then gets NOT_LEADER_OR_FOLLOWER, so that the client looks for another leader. After NOT_ENOUGH_REPLICAS_AFTER_APPEND
+ * <p>Clients retry after NOT_ENOUGH_REPLICAS, and look for no other leader. It means that too few disks have room, that a link
+ * copies the topic, or that the node has no contact with a majority. In the last case the retry
+ * gets NOT_LEADER_OR_FOLLOWER, so that the client looks for another leader. After NOT_ENOUGH_REPLICAS_AFTER_APPEND
  * the batch may be in the log. A batch with MESSAGE_TOO_LARGE has used no sequence.
  *
  * @param leader where to send the batch instead; {@link Topology.Leader#UNKNOWN} if there is no such hint
@@ -27,7 +28,7 @@ record ProduceFailure(Errors error, String message, Topology.Leader leader) {
         Errors error =
                 switch (refusal.reason()) {
                     case LEADERSHIP_LOST -> Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
-                    case NO_QUORUM, TRANSACTION_PENDING -> Errors.NOT_ENOUGH_REPLICAS;
+                    case NO_QUORUM, TRANSACTION_PENDING, TOPIC_LINKED -> Errors.NOT_ENOUGH_REPLICAS;
                     case INVALID_ARGUMENT, FORBIDDEN -> Errors.INVALID_TOPIC_EXCEPTION;
                     case PERMISSION_DENIED -> TransactionErrors.denied(refusal);
                     case TOPIC_RECREATED -> Errors.UNKNOWN_TOPIC_ID;

@@ -175,7 +175,7 @@ final class PartitionOracle {
 
     private void addRecords(Branch log, LogEntry entry) {
         if (log.generation == 0 && entry.baseOffset() > 0) {
-            Payload state = PartitionReplay.stateWith(0, entry.baseOffset(), false);
+            Payload state = PartitionReplay.stateWith(0, entry.baseOffset(), false, 0);
             log.replay.restore(new GroupSnapshot(
                     new EntryId(entry.term(), entry.index() - 1), entry.baseOffset(), state, Payload.EMPTY));
             log.records.beginWith(inherited, entry.baseOffset());

@@ -296,6 +296,11 @@ public record Failure(
         return is("OVERLOADED") || is("DISK_FULL") || is("QUOTA_EXCEEDED");
     }
 
+    /** Whether every other node would refuse too, so that only waiting helps. */
+    public boolean isSameEverywhere() {
+        return is("ARCHIVE_UNAVAILABLE") || is("TOPIC_LINKED");
+    }
+
     /** Whether the node could not be reached. */
     public boolean isTransport() {
         return !fromServer && (is("UNAVAILABLE") || is("DEADLINE_EXCEEDED") || is(TlsFailures.REASON));

@@ -371,6 +371,9 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
             }
             if (failure.is("ARCHIVE_UNAVAILABLE")) {
                 onArchiveFailed(failure);
+            } else if (failure.is("TOPIC_LINKED")) {
+                // The reader waits for the link as it would for a producer.
+                lastSignNanos = cluster.loop().nanoTime();
             }
             route.start();
         } else {

@@ -100,7 +100,7 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
             answersWithoutPartition = 0;
             if (mustPause()) {
                 // A search meanwhile would use up the requests that the quota allows next. And all nodes share the
-                // archive.
+                // archive and the links.
                 pause = Optional.of(tasks().schedule(retryAtNanos - loop.nanoTime(), this::seek));
             } else {
                 seek();
@@ -111,7 +111,7 @@ public abstract class PartitionRoute implements TopicLookup.Subscriber {
     private boolean mustPause() {
         return !mayRepeat()
                 && lastRefusal
-                        .filter(refusal -> refusal.is("QUOTA_EXCEEDED") || refusal.is("ARCHIVE_UNAVAILABLE"))
+                        .filter(refusal -> refusal.is("QUOTA_EXCEEDED") || refusal.isSameEverywhere())
                         .isPresent();
     }
 

@@ -9,7 +9,7 @@ import io.quorate.wire.RecordCursor;
 
 /**
  * A batch of records at its place in a partition. Its first and its last offset have a record. An offset between them
- * that has none is a <em>hole</em>.
+ * that has none is a <em>hole</em>. Only a {@linkplain #isSkip skip} has no record at all.
  *
  * @param nextOffset the first offset after the batch
  * @param recordCount less than the number of its offsets if it has holes
@@ -25,6 +25,11 @@ public record StoredBatch(
     /** Limits of memory and of responses count this size. */
     public int sizeBytes() {
         return payload.size() + OVERHEAD_BYTES;
+    }
+
+    /** Whether all its offsets are holes. The log and verbatim packs have such batches, but no reader gets one. */
+    public boolean isSkip() {
+        return recordCount == 0;
     }
 
     /** The records from this offset on. If the batch has holes before the offset, there are more than that. */

@@ -33,6 +33,9 @@ public final class OpenBatch {
 
     /** @throws io.quorate.wire.CodecUnavailableException if this node cannot decompress the batch */
     public static OpenBatch of(StoredBatch stored) {
+        if (stored.isSkip()) {
+            return new OpenBatch(stored, null, NO_TIME);
+        }
         BatchHeader header =
                 BatchHeader.read(stored.payload().array(), stored.payload().arrayOffset());
         long maxMillis = NO_TIME;
@@ -73,6 +76,16 @@ public final class OpenBatch {
                 action.accept(record);
             }
         }
+    }
+
+    /** The number of records below an offset. */
+    public int countBelow(long offset) {
+        if (offset <= stored.baseOffset()) {
+            return 0;
+        }
+        int[] count = {0};
+        forEach(record -> count[0] += record.offset() < offset ? 1 : 0);
+        return count[0];
     }
 
     boolean hasKey(byte[] key) {

@@ -30,7 +30,8 @@ import java.util.Optional;
  * <p>In version 2, a mark ends with the highest record time up to the next mark, and the row sets the highest bit of its marks.
  *
  * <p>In a verbatim pack, an entry without records is a batch that spans no offset, and has its type in place of the number
- * of records. A full pack negates that number for an aborted batch.
+ * of records. A full pack negates that number for an aborted batch. A skip is a batch with offsets and 0 records, so
+ * the pack may begin or end with a hole.
  *
  * @param part counts the packs of the step, from 0
  * @param baseOffset of its first record

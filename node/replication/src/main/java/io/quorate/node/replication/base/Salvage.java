@@ -340,6 +340,8 @@ public final class Salvage {
         private void write(OpenBatch batch, boolean isAborted) {
             if (isVerbatim) {
                 writer.addVerbatim(batch.stored(), isAborted, true);
+            } else if (batch.stored().isSkip()) {
+                return;
             } else {
                 writer.add(batch);
             }

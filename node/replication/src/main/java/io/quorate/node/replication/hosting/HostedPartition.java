@@ -16,6 +16,7 @@ import io.quorate.node.replication.compaction.Compactor;
 import io.quorate.node.replication.compaction.RoomMaker;
 import io.quorate.node.replication.delivery.NodeQueues;
 import io.quorate.node.replication.delivery.PartitionQueues;
+import io.quorate.node.replication.link.LinkRefusals;
 import io.quorate.node.replication.partition.ByteLimits;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionReplica;
@@ -27,6 +28,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Hosts the replica of a partition with records, its queues, and the keeper of its base. */
@@ -35,6 +37,7 @@ final class HostedPartition implements HostedReplica {
     private final Compactor compactor;
     private final RoomMaker room;
     private final PartitionQueues queues;
+    private final Predicate<PartitionReplica> isLinked;
 
     /** Null until the topic is compacted or tiered, or any replica turns out to have a base. */
     private @Nullable BaseKeeper keeper;
@@ -50,11 +53,13 @@ final class HostedPartition implements HostedReplica {
             Compactor compactor,
             NodeQueues shared,
             ByteLimits limits,
+            Predicate<PartitionReplica> isLinked,
             HeldBase base,
             TopicSettings settings,
             boolean mayRecycle) {
         this.partition = partition;
         this.compactor = compactor;
+        this.isLinked = isLinked;
         this.mayRecycle = mayRecycle;
         this.room = new RoomMaker(partition, compactor, limits, this::hasten);
         partition.afterEachApply(room::onApplied);
@@ -149,7 +154,9 @@ final class HostedPartition implements HostedReplica {
 
     @Override
     public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        if (replica().isRunning() && (!replica().base().isWhole() || (keeper != null && keeper.hasLostPacks()))) {
+        if (isLinked.test(partition)) {
+            answer.accept(new Result.Refused<>(LinkRefusals.lossNotAccepted(partition.name())));
+        } else if (replica().isRunning() && (!replica().base().isWhole() || (keeper != null && keeper.hasLostPacks()))) {
             keeper().acceptLoss(gone, answer);
         } else {
             replica().health().acceptLoss(gone, answer);

@@ -104,7 +104,7 @@ public record LocalPartitions(LocalReplicas replicas, LatestValues values) imple
 
     @Override
     public void link(GroupName name, LinkStep step, Consumer<Result<LinkProgress>> answer) {
-        throw new UnsupportedOperationException();
+        ask(name, answer, partition -> partition.link(step, answer));
     }
 
     @Override

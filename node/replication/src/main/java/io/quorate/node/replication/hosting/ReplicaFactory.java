@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Starts the replica for a log that has been opened. Services register the parts that they have inside replicas here. They do so
@@ -45,6 +46,7 @@ public final class ReplicaFactory {
     private TransactionCoordinators coordinators = TransactionCoordinators.NONE;
 
     private ByteLimits limits = ByteLimits.NONE;
+    private Predicate<PartitionReplica> isLinked = PartitionReplica::followsLink;
 
     ReplicaFactory(ReplicaContext context, GroupDirectories directories, ReplicaReports replicas, Prng prng) {
         this.context = context;
@@ -79,6 +81,14 @@ public final class ReplicaFactory {
 
     public void reportDeadRecordsTo(DeadRecords.Listener listener) {
         queues.setSender(listener);
+    }
+
+    /**
+     * Says which partitions a link copies, so that no loss is accepted in them. A damaged replica applies no entries, so its own
+     * state may lack the link or the promotion.
+     */
+    public void findLinksIn(Predicate<GroupName> registry) {
+        isLinked = partition -> registry.test(partition.name());
     }
 
     public void limitBytes(ByteLimits limits) {
@@ -121,6 +131,6 @@ public final class ReplicaFactory {
         TopicSettings settings = slot.wanted.settings();
         PartitionReplica partition =
                 new PartitionReplica(context, name, opened.log(), cores, logs, coordinators, limits, settings);
-        return new HostedPartition(partition, compactor, queues, limits, opened.base(), settings, recycling);
+        return new HostedPartition(partition, compactor, queues, limits, each -> isLinked.test(each), opened.base(), settings, recycling);
     }
 }

@@ -53,7 +53,7 @@ public record Chunk(List<StoredBatch> batches, Place next, long sizeBytes, Sweep
         for (LogEntry entry : entries) {
             sizeBytes += entry.sizeBytes();
             StoredBatch batch = entry.type() == EntryType.RECORDS ? visible.partOf(PartitionLog.batchOf(entry)) : null;
-            if (batch != null && batch.nextOffset() > from.offset()) {
+            if (batch != null && !batch.isSkip() && batch.nextOffset() > from.offset()) {
                 batches.add(batch);
             }
         }

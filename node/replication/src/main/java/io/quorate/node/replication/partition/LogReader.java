@@ -10,6 +10,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.replication.disk.DiskWatch;
+import io.quorate.node.replication.link.LinkRefusals;
 import io.quorate.node.replication.partition.PartitionLog.Place;
 import io.quorate.node.replication.partition.PartitionLog.Sweep;
 import io.quorate.node.seam.EventLoop;
@@ -113,6 +114,9 @@ final class LogReader implements ReadSession {
         long lowWatermark = log.startOffset();
         long highWatermark = partition.machine().nextOffset();
         long startOffset = startOf(spec.from());
+        if (startOffset > highWatermark && partition.followsLink()) {
+            return Optional.of(LinkRefusals.notCopiedYet(partition.name(), startOffset, highWatermark));
+        }
         // Offsets are unsigned on the wire, so a negative one is beyond the end of any log.
         if (startOffset < 0 || startOffset > highWatermark) {
             return Optional.of(PartitionRefusals.beyondTail(partition.name(), startOffset, highWatermark));

@@ -9,6 +9,7 @@ import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.disk.DiskSpace;
+import io.quorate.node.replication.link.LinkRefusals;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.GuardedLoop;
@@ -150,7 +151,9 @@ final class LogTrimmer {
     /** Trims up to an offset at a client's request. Only while this member leads. */
     void trimTo(long offset, Consumer<Result<Marks>> answer) {
         PartitionStateMachine machine = partition.machine();
-        if (offset > machine.nextOffset()) {
+        if (partition.followsLink()) {
+            answer.accept(new Result.Refused<>(LinkRefusals.linked(partition.name())));
+        } else if (offset > machine.nextOffset()) {
             answer.accept(
                     new Result.Refused<>(PartitionRefusals.beyondTail(partition.name(), offset, machine.nextOffset())));
         } else if (offset <= machine.lowWatermark()) {
@@ -158,6 +161,11 @@ final class LogTrimmer {
         } else {
             propose(offset, answer);
         }
+    }
+
+    /** While a link copies the partition, only the source decides which records go. */
+    private Retention inEffect() {
+        return partition.followsLink() ? Retention.OFF : retention;
     }
 
     private void applyRetention() {
@@ -176,10 +184,10 @@ final class LogTrimmer {
         // Without its base, the leader cannot tell how old the first records are.
         long lowWatermark = partition.replica().baseState().isLostOrAhead()
                 ? machine.lowWatermark()
-                : retention.lowWatermark(kept, applied, machine.lowWatermark(), earliest);
+                : inEffect().lowWatermark(kept, applied, machine.lowWatermark(), earliest);
         // A gain of one entry may be just the previous trim. Dropping that would take another trim, without end.
         if (lowWatermark > machine.lowWatermark()
-                || retention.lacksTime(kept, earliest)
+                || inEffect().lacksTime(kept, earliest)
                 || Retention.keepFromIndex(segments, applied, replicatedIndex(), lowWatermark)
                         > machine.keepFromIndex() + 1) {
             propose(lowWatermark, ignored -> {});
@@ -191,7 +199,7 @@ final class LogTrimmer {
     /** Trims the old records of the first pack. The next sweep removes them from the disk. */
     private void split(Pack pack, long earliest) {
         Replica replica = partition.replica();
-        if (!retention.splits(pack, earliest)
+        if (!inEffect().splits(pack, earliest)
                 || Math.abs(earliest - splitMillis) < retention.segmentMillis()
                 || replica.baseState().isLostOrAhead()) {
             return;
@@ -201,7 +209,7 @@ final class LogTrimmer {
         partition.log().times().findOffset(earliest - searched.millis(), found -> {
             if (found instanceof Result.Ok<Long> first
                     && first.value() > replica.lowWatermark()
-                    && retention.equals(searched)
+                    && inEffect().equals(searched)
                     && replica.isReadyLeader()) {
                 propose(Math.min(first.value(), pack.nextOffset()), ignored -> {});
             }
@@ -215,12 +223,17 @@ final class LogTrimmer {
         }
     }
 
-    private void propose(long lowWatermark, Consumer<Result<Marks>> answer) {
+    /** Only while this member leads. */
+    Trim commandFor(long lowWatermark) {
         Replica replica = partition.replica();
         long keepFromIndex = Retention.keepFromIndex(
                 replica.store().segments(), replica.appliedIndex(), replicatedIndex(), lowWatermark);
+        return new Trim(lowWatermark, keepFromIndex);
+    }
+
+    private void propose(long lowWatermark, Consumer<Result<Marks>> answer) {
         underWay++;
-        partition.proposals().propose(PartitionCodec.encode(new Trim(lowWatermark, keepFromIndex)), result -> {
+        partition.proposals().propose(PartitionCodec.encode(commandFor(lowWatermark)), result -> {
             underWay--;
             answer.accept(result.map(applied -> partition.marks()));
             if (result instanceof Result.Ok) {

@@ -4,9 +4,12 @@ package io.quorate.node.replication.partition;
 import io.quorate.logstore.LostEntry;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordHeader;
 import java.util.List;
@@ -15,9 +18,13 @@ import java.util.List;
  * Creates the entries that replace lost records after an operator has accepted the loss. Each lost record becomes an
  * empty record at the same offset, with the header {@link #HEADER}. Every release can store and send such records, and
  * readers can tell them from real ones.
+ *
+ * <p>An entry with more offsets than a batch can have records was a hole of a link. Only its first and its last offset get a record.
  */
 public final class LossMarker {
     static final String HEADER = "quorate.lost";
+
+    private static final int MAX_RECORDS = TopicSetting.LARGEST_BATCH_BYTES / RecordBatch.MIN_RECORD_BYTES;
 
     private static final byte[] NOTHING = {};
     private static final List<RecordHeader> HEADERS = List.of(new RecordHeader(HEADER, NOTHING));
@@ -27,7 +34,7 @@ public final class LossMarker {
     /**
      * The replacement for a lost entry. Every replica creates the same one.
      *
-     * @throws IllegalArgumentException if the lost entry changed the membership, or had too many records
+     * @throws IllegalArgumentException if the lost entry changed the membership
      */
     public static LogEntry inPlaceOf(LostEntry lost) {
         if (lost.type() == EntryType.MEMBERSHIP) {
@@ -55,10 +62,19 @@ public final class LossMarker {
     }
 
     public static boolean isOne(StoredBatch batch) {
-        return batch.payload().equals(records(batch.recordCount(), batch.appendTimeMillis()));
+        int offsets = Math.toIntExact(batch.nextOffset() - batch.baseOffset());
+        return batch.recordCount() == (offsets > MAX_RECORDS ? 2 : offsets)
+                && batch.payload().equals(records(offsets, batch.appendTimeMillis()));
     }
 
     private static Payload records(int count, long timestampMillis) {
+        if (count > MAX_RECORDS) {
+            RecordBatchBuilder edges = RecordBatchBuilder.version2(0, BatchCompressor.NONE);
+            edges.append(timestampMillis, null, NOTHING, HEADERS);
+            edges.leaveHole(count - 2);
+            edges.append(timestampMillis, null, NOTHING, HEADERS);
+            return Payload.wrap(edges.build(0, 0, 0));
+        }
         RecordBatchBuilder batch = new RecordBatchBuilder(count * 24);
         for (int i = 0; i < count; i++) {
             batch.append(timestampMillis, null, NOTHING, HEADERS);

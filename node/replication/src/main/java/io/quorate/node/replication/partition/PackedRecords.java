@@ -128,7 +128,7 @@ final class PackedRecords {
                 ? base.manifest().floor()
                 : batches.get(batches.size() - 1).nextOffset();
         return new Chunk(
-                batches,
+                batches.stream().filter(batch -> !batch.isSkip()).toList(),
                 new Place(next),
                 batches.stream().mapToLong(StoredBatch::sizeBytes).sum(),
                 sweep);

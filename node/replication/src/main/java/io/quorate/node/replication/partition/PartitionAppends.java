@@ -16,6 +16,7 @@ import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.link.LinkRefusals;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.GuardedLoop;
@@ -310,20 +311,38 @@ final class PartitionAppends {
         if (isRecovering(generation)) {
             return Optional.of(partition.proposals().recovering());
         }
+        if (partition.followsLink()) {
+            return Optional.of(LinkRefusals.linked(name));
+        }
         if (time.isBeingChecked()) {
             return Optional.of(PartitionRefusals.checkingClock(name));
         }
         if (sizeBytes > maxBatchBytes && !isInLog(batch, triedSince)) {
             return Optional.of(PartitionRefusals.tooLarge(name, sizeBytes, maxBatchBytes));
         }
+        Optional<Refusal> noRoom = whyNoRoom(sizeBytes);
+        if (noRoom.isPresent()) {
+            return noRoom;
+        }
+        Optional<Refusal> full = limits.admit(name, sizeBytes);
+        return full.isPresent() && isInLog(batch, triedSince) ? Optional.empty() : full;
+    }
+
+    /** Admits an entry of a link's copy as an append, apart from the topic's limit for a batch. */
+    Optional<Refusal> whyNoCopy(int sizeBytes) {
+        return time.isBeingChecked()
+                ? Optional.of(PartitionRefusals.checkingClock(name))
+                : whyNoRoom(sizeBytes).or(() -> limits.admit(name, sizeBytes));
+    }
+
+    private Optional<Refusal> whyNoRoom(int sizeBytes) {
         if (space.isFull() || !space.majorityHasRoom(replica.core().membership())) {
             return Optional.of(diskFull());
         }
         if (!budget.admits(sizeBytes)) {
             return Optional.of(PartitionRefusals.nodeOverloaded(budget));
         }
-        Optional<Refusal> full = limits.admit(name, sizeBytes);
-        return full.isPresent() && isInLog(batch, triedSince) ? Optional.empty() : full;
+        return Optional.empty();
     }
 
     /** A batch that was accepted before a limit applied may be sent again. It must be answered as a duplicate. */

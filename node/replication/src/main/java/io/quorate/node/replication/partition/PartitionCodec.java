@@ -4,6 +4,7 @@ package io.quorate.node.replication.partition;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.link.StoredLink;
 import io.quorate.node.replication.queue.QueueCodec;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueTable;
@@ -26,6 +27,7 @@ import java.util.function.Function;
  *             version 1 (1) | kind 2: doubt (1) | first offset (8) | offset after the last (8)
  *             version 1 (1) | kind 3: marker (1) | see {@link MarkerCodec}
  *             version 1 (1) | kind 4: queues (1) | see {@link QueueCodec}
+ *             version 1 (1) | kind 5: link (1) | see {@link StoredLink}
  *   state     version 1 (1) | low-water mark (8) | first index to keep (8) | number of producers (4)
  *             then each producer, the one that appended least recently first:
  *             producer id (8) | epoch (4) | number of ranges (4) | ranges: first sequence, count, base offset (24 each)
@@ -35,6 +37,8 @@ import java.util.function.Function;
  *             version 5, only after a marker that keeps sequences: as version 4, and then two lists of a {@link FieldWriter}:
  *             the ids of the producers with transactions, and for each forgotten one: id | epoch | next sequence
  *             version 6, only after a queue (1) | the commands that build the queues | the state in an earlier version
+ *             version 7, only after a link or a hole (1) | the end of the last hole, as a number of a {@link FieldWriter}
+ *             | the {@link StoredLink} | the state in an earlier version
  * </pre>
  */
 final class PartitionCodec {
@@ -43,17 +47,22 @@ final class PartitionCodec {
     private static final byte DOUBT = 2;
     private static final byte MARKER = 3;
     private static final byte QUEUE = 4;
+    private static final byte LINK = 5;
     private static final byte VERSION_WITH_DOUBT = 2;
     private static final byte VERSION_WITH_KEYS = 3;
     private static final byte VERSION_WITH_TRANSACTIONS = 4;
     private static final byte VERSION_WITH_SEQUENCES = 5;
     private static final byte VERSION_WITH_QUEUES = 6;
+    private static final byte VERSION_WITH_LINK = 7;
     private static final int DOUBT_BYTES = 2 * Long.BYTES;
     private static final int COMMAND_BYTES = 2 + 2 * Long.BYTES;
     private static final int STATE_BYTES = 1 + 2 * Long.BYTES;
     private static final int PRODUCER_BYTES = Long.BYTES + 2 * Integer.BYTES;
     private static final int NUMBERS_PER_RANGE = 3;
     private static final int RANGE_BYTES = NUMBERS_PER_RANGE * Long.BYTES;
+
+    /** A state with the two parts that links bring, and its other parts as {@link #restoreQueues} takes them. */
+    record LinkedState(StoredLink link, long holesEnd, Payload rest) {}
 
     private PartitionCodec() {}
 
@@ -63,6 +72,11 @@ final class PartitionCodec {
             case DOUBT -> encode(DOUBT, ((Doubt) command).fromOffset(), ((Doubt) command).toOffset());
             case QUEUE ->
                 QueueCodec.write(new FieldWriter().number(VERSION).number(QUEUE), ((QueueCommands) command).commands())
+                        .toPayload();
+            case LINK ->
+                ((LinkCommand) command)
+                        .link()
+                        .write(new FieldWriter().number(VERSION).number(LINK))
                         .toPayload();
             case MARKER -> {
                 FieldWriter out = new FieldWriter().number(VERSION).number(MARKER);
@@ -94,6 +108,9 @@ final class PartitionCodec {
         if (kind == QUEUE) {
             return new QueueCommands(readRest(bytes, QueueCodec::read));
         }
+        if (kind == LINK) {
+            return new LinkCommand(readRest(bytes, StoredLink::read));
+        }
         if (payload.size() != COMMAND_BYTES) {
             throw unknownCommand(payload);
         }
@@ -114,7 +131,7 @@ final class PartitionCodec {
 
     private static <T> T readRest(ByteBuffer bytes, Function<FieldReader, T> reader) {
         FieldReader in = new FieldReader(
-                Payload.wrap(bytes.array(), bytes.position(), bytes.remaining()), "a partition's transaction or queue");
+                Payload.wrap(bytes.array(), bytes.position(), bytes.remaining()), "a partition's transaction, queue or link");
         bytes.position(bytes.limit());
         T value = reader.apply(in);
         in.expectEnd();
@@ -159,6 +176,24 @@ final class PartitionCodec {
                     next -> out.number(next.producerId()).number(next.epoch()).number(next.sequence()));
         });
         return out.toPayload();
+    }
+
+    static Payload encode(LinkedState state) {
+        return !state.link().wasLinked() && state.holesEnd() == 0
+                ? state.rest()
+                : state.link()
+                        .write(new FieldWriter().number(VERSION_WITH_LINK).number(state.holesEnd()))
+                        .fields(state.rest())
+                        .toPayload();
+    }
+
+    static LinkedState decodeLink(Payload state) {
+        FieldReader in = new FieldReader(state, "a partition's state");
+        if (in.number() != VERSION_WITH_LINK) {
+            return new LinkedState(StoredLink.NONE, 0, state);
+        }
+        long holesEnd = in.number();
+        return new LinkedState(StoredLink.read(in), holesEnd, in.rest());
     }
 
     /** Adds the {@linkplain QueueTable#state queues} to the rest of a state. */

@@ -19,6 +19,8 @@ import io.quorate.node.seam.ParallelExecutor;
 import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.Holes;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -80,6 +82,7 @@ public class PartitionLog {
     private long heldFromIndex;
     private long replacements;
     private boolean isCompacted;
+    private boolean showsAppendTimes;
 
     public PartitionLog(Replica replica, PartitionStateMachine machine) {
         this.replica = replica;
@@ -118,6 +121,8 @@ public class PartitionLog {
 
     void configure(TopicSettings settings) {
         isCompacted = settings.isCompacted();
+        showsAppendTimes =
+                settings.get(TopicSetting.MESSAGE_TIMESTAMP_TYPE) == TopicSetting.TimestampType.LOG_APPEND_TIME;
         tasks.allowFor(settings.get(TopicSetting.MAX_BATCH_BYTES));
     }
 
@@ -193,12 +198,20 @@ public class PartitionLog {
 
     // ---- batches
 
-    /** The batch of an entry with records, as it was appended. */
+    /** The number of an entry's records. {@link LogEntry#recordCount} includes its holes. */
+    public static int recordsIn(LogEntry entry) {
+        Payload batch = entry.payload();
+        return entry.type() == EntryType.RECORDS
+                ? entry.recordCount() - Holes.countIn(batch.array(), batch.arrayOffset(), batch.size())
+                : 0;
+    }
+
+    /** The batch of an entry with offsets, as it was appended. It may be a {@linkplain StoredBatch#isSkip skip}. */
     public static StoredBatch batchOf(LogEntry entry) {
         return new StoredBatch(
                 entry.baseOffset(),
                 entry.nextOffset(),
-                entry.recordCount(),
+                recordsIn(entry),
                 entry.term(),
                 entry.timestampMillis(),
                 entry.payload());
@@ -209,9 +222,19 @@ public class PartitionLog {
         return appended;
     }
 
-    /** A read must know that from its start, so it is true before the first pack. */
+    /** A read must know that from its start, so it is true before the first pack, and before a link's first hole. */
     protected boolean mayHaveHoles() {
-        return isCompacted || hasHolesInBase();
+        return isCompacted || holesEnd() > startOffset() || machine.link().state().isFollowing();
+    }
+
+    /** Neither the base nor the log has a hole from this offset on. */
+    private long holesEnd() {
+        return Math.max(packed.verbatimFrom(), machine.holesEnd());
+    }
+
+    /** Whether a link may have given records the append times of its source. The entries between them then have later times. */
+    boolean mayHaveSourceTimes() {
+        return showsAppendTimes && (machine.link().wasLinked() || machine.holesEnd() > 0);
     }
 
     /** The size of the newest applied entry, if it is in memory. */
@@ -249,11 +272,11 @@ public class PartitionLog {
     boolean read(Place from, int maxBytes, boolean committed, Runnable onTurn, Consumer<Result<Chunk>> answer) {
         Result<Chunk> nothing = new Result.Ok<>(new Chunk(List.of(), from, 0, sweep()));
         // After a trim, the marks may deny the holes of the chunk.
-        boolean mayHaveHoles = from.offset() < packed.verbatimFrom();
+        boolean mayHaveHoles = from.offset() < holesEnd();
         Consumer<Result<Chunk>> unlessTrimmed = chunk -> {
             // The log may have larger batches than the topic takes today.
             chunk.ifOkOrElse(read -> tasks.allowFor(read.sizeBytes()), refusal -> {});
-            answer.accept(mayHaveHoles && !hasHolesInBase() ? nothing : chunk);
+            answer.accept(mayHaveHoles && holesEnd() <= startOffset() ? nothing : chunk);
         };
         Reading reading = new Reading(from, maxBytes, committed, this::visiblePart);
         return inTurn(onTurn, reading, Result.Ok::new, unlessTrimmed, fault -> {

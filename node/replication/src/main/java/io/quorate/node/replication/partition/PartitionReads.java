@@ -97,10 +97,7 @@ final class PartitionReads {
                 demand,
                 () -> {
                     OptionalLong staleness = stalenessFor(demand);
-                    partition
-                            .log()
-                            .times()
-                            .findOffset(
+                    offsetSince(
                                     appendTimeMillis,
                                     found -> answer.accept(found.map(offset -> {
                                         Marks marks = partition.marks().withStaleness(staleness);
@@ -112,15 +109,31 @@ final class PartitionReads {
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 
+    /** The log's index of times takes each entry, so it would stop at a link's first command. */
+    private void offsetSince(long appendTimeMillis, Consumer<Result<Long>> answer) {
+        if (partition.log().mayHaveSourceTimes()) {
+            long end = partition.log().endOffset();
+            records()
+                    .find(
+                            new RecordSearch(OptionalLong.of(appendTimeMillis), true),
+                            found -> answer.accept(found.map(match -> match.map(RecordSearch.Match::offset)
+                                    .orElse(Math.max(end, partition.log().startOffset())))));
+        } else {
+            partition.log().times().findOffset(appendTimeMillis, answer);
+        }
+    }
+
+    private RecordLookup records() {
+        if (records == null) {
+            records = new RecordLookup(partition);
+        }
+        return records;
+    }
+
     void findRecord(RecordSearch search, Consumer<Result<Optional<RecordSearch.Match>>> answer) {
         begin(
                 demand(Freshness.of(ReadConsistency.LEADER), NO_OFFSET, 0),
-                () -> {
-                    if (records == null) {
-                        records = new RecordLookup(partition);
-                    }
-                    records.find(search, answer);
-                },
+                () -> records().find(search, answer),
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }
 

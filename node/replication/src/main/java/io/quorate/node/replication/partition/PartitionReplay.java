@@ -2,6 +2,7 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.link.StoredLink;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.transaction.AbortedRange;
@@ -29,17 +30,20 @@ public final class PartitionReplay {
     }
 
     /**
-     * The state of a partition whose records are all in its base, and which knows no producer.
+     * The state of a partition whose records are all in its base, and which knows no producer and no link.
      *
      * @param hasAborted whether the base flags batches. An empty range then tells committed readers to expect holes
+     * @param holesEnd see {@link #holesEnd}
      */
-    public static Payload stateWith(long lowWatermark, long nextOffset, boolean hasAborted) {
+    public static Payload stateWith(long lowWatermark, long nextOffset, boolean hasAborted, long holesEnd) {
         TransactionTable.State holes = new TransactionTable.State(
                 List.of(), List.of(new AbortedRange(0, nextOffset, nextOffset)), List.of(), List.of());
-        return PartitionCodec.encode(
+        Payload rest = PartitionCodec.encode(
                 new Trim(lowWatermark, 0),
                 new ProducerTable().view(),
                 hasAborted ? Optional.of(holes) : Optional.empty());
+        return PartitionCodec.encode(
+                new PartitionCodec.LinkedState(StoredLink.NONE, holesEnd > lowWatermark ? holesEnd : 0, rest));
     }
 
     public void restore(GroupSnapshot snapshot) {
@@ -80,6 +84,11 @@ public final class PartitionReplay {
 
     public TransactionTable transactions() {
         return machine.transactions();
+    }
+
+    /** The offset after the last entry with a hole; 0 if there has been none. */
+    public long holesEnd() {
+        return machine.holesEnd();
     }
 
     public long lowWatermark() {

@@ -25,6 +25,8 @@ import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.link.LinkProgress;
+import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.replica.Proposals;
@@ -41,6 +43,7 @@ import io.quorate.raft.log.Payload;
 import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.Message;
 import io.quorate.wire.BatchHeader;
+import io.quorate.wire.Holes;
 import io.quorate.wire.InvalidBatchException;
 import java.util.Collection;
 import java.util.List;
@@ -76,6 +79,7 @@ public final class PartitionReplica implements ReplicaListener {
     private final PartitionAppends appends;
     private final PartitionReads reads;
     private final LogTrimmer trimmer;
+    private final PartitionLink link;
     private Runnable afterApply = () -> {};
     private Observer delivery = () -> {};
     private long ledTerm;
@@ -113,6 +117,7 @@ public final class PartitionReplica implements ReplicaListener {
         this.appends = new PartitionAppends(context, limits, this, settings);
         this.reads = new PartitionReads(context.loop(), context.disk(), context.locator(), this);
         this.trimmer = new LogTrimmer(context, this, Retention.of(settings));
+        this.link = new PartitionLink(this);
     }
 
     public GroupName name() {
@@ -143,6 +148,14 @@ public final class PartitionReplica implements ReplicaListener {
 
     PartitionTransactions transactions() {
         return transactions;
+    }
+
+    PartitionAppends appends() {
+        return appends;
+    }
+
+    LogTrimmer trimmer() {
+        return trimmer;
     }
 
     public ClusterView.GroupView view() {
@@ -215,14 +228,16 @@ public final class PartitionReplica implements ReplicaListener {
         return false;
     }
 
-    /** Whether all record batches among these entries have the right checksum and record count. */
+    /** Whether all record batches among these entries have the right checksum and number of offsets. */
     public static boolean areIntactBatches(List<LogEntry> entries) {
         for (LogEntry entry : entries) {
-            if (entry.type() == EntryType.RECORDS) {
-                Payload batch = entry.payload();
+            Payload batch = entry.payload();
+            if (entry.type() == EntryType.RECORDS
+                    && !Holes.isSkip(batch.array(), batch.arrayOffset(), batch.size(), entry.recordCount())) {
                 try {
-                    BatchHeader header = BatchHeader.verify(batch.array(), batch.arrayOffset(), batch.size());
-                    if (header.recordCount() != entry.recordCount()) {
+                    int holes = Holes.countIn(batch.array(), batch.arrayOffset(), batch.size());
+                    BatchHeader header = BatchHeader.verify(batch.array(), batch.arrayOffset(), batch.size(), holes);
+                    if (header.recordCount() + holes != entry.recordCount()) {
                         return false;
                     }
                 } catch (InvalidBatchException damagedOnTheWay) {
@@ -241,6 +256,7 @@ public final class PartitionReplica implements ReplicaListener {
         transactions.abandon();
         appends.releaseHeld();
         proposals.abandon();
+        link.abandon();
         delivery.onLeadershipEnded();
         reads.refuseAll(toReaders);
         replica.stop(onClosed);
@@ -310,6 +326,18 @@ public final class PartitionReplica implements ReplicaListener {
         return proposals
                 .offer(entry, result -> answer.accept(result.map(applied -> true)))
                 .isEmpty();
+    }
+
+    // ---- links
+
+    /** Carries out a step of the link, and answers when it is applied. */
+    public void link(LinkStep step, Consumer<Result<LinkProgress>> answer) {
+        link.take(step, answer);
+    }
+
+    /** Whether only a link may append, as far as this replica knows. */
+    public boolean followsLink() {
+        return link.isFollowing();
     }
 
     // ---- traces
@@ -418,6 +446,7 @@ public final class PartitionReplica implements ReplicaListener {
         appends.onApplied(appliedIndex, ledTerm);
         proposals.answer();
         transactions.onApplied();
+        link.onApplied();
         reads.onApplied();
         delivery.onApplied();
         afterApply.run();
@@ -452,6 +481,7 @@ public final class PartitionReplica implements ReplicaListener {
         abandonTraced();
         appends.abandon(PartitionRefusals.leadershipLost(name, term));
         proposals.abandon();
+        link.abandon();
         transactions.abandon();
         appends.redirectHeld();
         reads.refuseLeaderReads(notLeading());

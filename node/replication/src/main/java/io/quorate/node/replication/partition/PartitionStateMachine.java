@@ -5,6 +5,7 @@ import io.quorate.node.api.Breaks;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.link.StoredLink;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.transaction.Marker;
@@ -21,7 +22,7 @@ import java.util.function.BiConsumer;
 
 /**
  * The state of a partition apart from its records: the next offset, the start of the log, the producers' sequences,
- * their transactions, and the queues. It depends only on the log, so replicas that have applied the same entries have the
+ * their transactions, the queues, and the link. It depends only on the log, so replicas that have applied the same entries have the
  * same state.
  *
  * <p>Invariants: every entry starts at the offset where the previous one ended. The low-water mark never falls, and is
@@ -39,6 +40,8 @@ public final class PartitionStateMachine implements StateMachine {
     private long keepFromIndex;
     private long appliedTerm;
     private long lastGeneration;
+    private StoredLink link = StoredLink.NONE;
+    private long holesEnd;
 
     /** @param onCommand called for each command, after it is applied */
     PartitionStateMachine(GroupName name, BiConsumer<EntryId, PartitionCommand> onCommand) {
@@ -49,7 +52,10 @@ public final class PartitionStateMachine implements StateMachine {
     @Override
     public void restore(GroupSnapshot snapshot) {
         producers.clear();
-        Payload rest = PartitionCodec.restoreQueues(snapshot.state(), queues);
+        PartitionCodec.LinkedState linked = PartitionCodec.decodeLink(snapshot.state());
+        link = linked.link();
+        holesEnd = linked.holesEnd();
+        Payload rest = PartitionCodec.restoreQueues(linked.rest(), queues);
         Trim begin = PartitionCodec.decodeState(rest, producers, transactions);
         nextOffset = snapshot.nextOffset();
         appliedTerm = snapshot.last().term();
@@ -64,7 +70,12 @@ public final class PartitionStateMachine implements StateMachine {
         ProducerTable.View view = producers.view();
         Optional<TransactionTable.State> state = transactions.state();
         List<QueueCommand> progress = queues.state();
-        return () -> PartitionCodec.withQueues(progress, PartitionCodec.encode(begin, view, state));
+        StoredLink frozenLink = link;
+        long frozenHolesEnd = holesEnd;
+        return () -> PartitionCodec.encode(new PartitionCodec.LinkedState(
+                frozenLink,
+                frozenHolesEnd,
+                PartitionCodec.withQueues(progress, PartitionCodec.encode(begin, view, state))));
     }
 
     /** The high-water mark. */
@@ -97,6 +108,15 @@ public final class PartitionStateMachine implements StateMachine {
         return lastGeneration;
     }
 
+    StoredLink link() {
+        return link;
+    }
+
+    /** The offset after the last entry with a hole; 0 if there has been none. */
+    long holesEnd() {
+        return holesEnd;
+    }
+
     public ProducerTable producers() {
         return producers;
     }
@@ -117,6 +137,7 @@ public final class PartitionStateMachine implements StateMachine {
                     case DOUBT -> () -> producers.doubt((Doubt) command);
                     case MARKER -> () -> mark(((MarkerCommand) command).marker(), entry);
                     case QUEUE -> () -> ((QueueCommands) command).commands().forEach(queues::apply);
+                    case LINK -> () -> link = ((LinkCommand) command).link();
                 };
         change.run();
         onCommand.accept(entry.id(), command);
@@ -155,11 +176,15 @@ public final class PartitionStateMachine implements StateMachine {
             lastGeneration = appliedTerm;
             // The batch was verified before it entered the log. On disk, the log's own checksum protects it.
             Payload batch = entry.payload();
-            producers.append(
-                    BatchHeader.read(batch.array(), batch.arrayOffset()),
-                    entry.baseOffset(),
-                    id -> transactions.openOf(id) != null);
+            BatchHeader header = BatchHeader.read(batch.array(), batch.arrayOffset());
+            producers.append(header, entry.baseOffset(), id -> transactions.openOf(id) != null);
             nextOffset = entry.nextOffset();
+            if (header.recordCount() < entry.recordCount()) {
+                holesEnd = nextOffset;
+            }
+            if (header.recordCount() > 0) {
+                link = link.afterRecords(nextOffset);
+            }
         } else if (entry.type() == EntryType.COMMAND) {
             carryOut(PartitionCodec.decodeCommand(entry.payload()), entry);
         } else if (entry.type() != EntryType.NO_OP && entry.type() != EntryType.MEMBERSHIP) {

@@ -149,7 +149,7 @@ final class PartitionTransactions {
 
         /** The producer whose transaction must begin first. Empty if the partition can decide on the batch as it is. */
         private Optional<ProducerEpoch> beginningOf(Payload batch) {
-            if (!isLed() || batch.size() < RecordBatch.MIN_BYTES) {
+            if (!mayBegin() || batch.size() < RecordBatch.MIN_BYTES) {
                 return Optional.empty();
             }
             BatchHeader header = BatchHeader.read(batch.array(), batch.arrayOffset());
@@ -166,12 +166,16 @@ final class PartitionTransactions {
             }
         }
 
-        private boolean isLed() {
-            return !partition.isStopped() && replica.leads(generation) && replica.isReadyLeader();
+        /** A transaction that began in a linked partition would hide the copied records from committed readers. */
+        private boolean mayBegin() {
+            return !partition.isStopped()
+                    && replica.leads(generation)
+                    && replica.isReadyLeader()
+                    && !partition.followsLink();
         }
 
         private void onAnswer(ProducerEpoch producer, Result<Long> number) {
-            if (isLed()) {
+            if (mayBegin()) {
                 number.ifOkOrElse(
                         given -> begin(new Marker.Begin(
                                         transaction.name(),

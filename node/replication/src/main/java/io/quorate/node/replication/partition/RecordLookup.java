@@ -124,11 +124,17 @@ final class RecordLookup {
         index.trim(firstInLog);
         long known = index.maxKeptMillis(firstInLog, search.asked.byAppendTime());
         for (Pack pack : search.manifest.packs()) {
-            if (pack.baseOffset() >= search.lowWatermark && pack.undecodableBatches() == 0) {
+            if (pack.baseOffset() >= search.lowWatermark && hasExactTime(pack, search)) {
                 known = Math.max(known, maxMillis(pack, search));
             }
         }
         search.wantedMillis = Math.max(0, search.asked.sinceMillis().orElse(known));
+    }
+
+    /** Whether a record has the pack's highest time. A skip has an append time too. */
+    private static boolean hasExactTime(Pack pack, Search search) {
+        boolean mayHaveSkips = pack.isVerbatim() && pack.records() < pack.nextOffset() - pack.baseOffset();
+        return pack.undecodableBatches() == 0 && !(mayHaveSkips && search.asked.byAppendTime());
     }
 
     private static long maxMillis(Pack pack, Search search) {

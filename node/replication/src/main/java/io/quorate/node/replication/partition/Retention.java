@@ -18,6 +18,7 @@ import java.util.List;
  * @param bytes a segment may be deleted if this many bytes of the log remain; 0: no limit
  */
 public record Retention(long millis, long bytes) {
+    static final Retention OFF = new Retention(0, 0);
 
     /** A segment is sealed after the retention time divided by this, because its records are deleted together. */
     private static final int SEGMENTS_PER_TIME = 8;
@@ -33,7 +34,7 @@ public record Retention(long millis, long bytes) {
 
     public static Retention of(TopicSettings settings) {
         return settings.isRetentionOff()
-                ? new Retention(0, 0)
+                ? OFF
                 : new Retention(settings.get(TopicSetting.RETENTION_MS), settings.get(TopicSetting.RETENTION_BYTES));
     }
 

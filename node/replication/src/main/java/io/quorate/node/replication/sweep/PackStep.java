@@ -89,7 +89,7 @@ public final class PackStep implements Step {
         if (offset == toOffset) {
             return beginWriting();
         }
-        if (isAbortedAtOffset()) {
+        if (isLeftOutAtOffset()) {
             return skip();
         }
         OpenBatch batch = batchAtOffset();
@@ -128,7 +128,7 @@ public final class PackStep implements Step {
 
     private long write(Rewrite pack) {
         if (offset < packTo) {
-            if (isAbortedAtOffset()) {
+            if (isLeftOutAtOffset()) {
                 return skip();
             }
             OpenBatch batch = batchAtOffset();
@@ -145,14 +145,15 @@ public final class PackStep implements Step {
         return bytes;
     }
 
-    private boolean isAbortedAtOffset() {
-        return log.isAborted(storedAtOffset());
+    private boolean isLeftOutAtOffset() {
+        StoredBatch batch = storedAtOffset();
+        return batch.isSkip() || log.isAborted(batch);
     }
 
     private long skip() {
-        StoredBatch aborted = ahead.remove();
-        offset = aborted.nextOffset();
-        return aborted.sizeBytes();
+        StoredBatch leftOut = ahead.remove();
+        offset = leftOut.nextOffset();
+        return leftOut.sizeBytes();
     }
 
     private StoredBatch storedAtOffset() {
@@ -171,11 +172,11 @@ public final class PackStep implements Step {
 
     /** A batch is cut if it starts before the offset, or if it may have more keys than a pack. */
     private OpenBatch batchAtOffset() {
-        StoredBatch batch = storedAtOffset();
-        int first = (int) (offset - batch.baseOffset());
+        OpenBatch batch = OpenBatch.of(storedAtOffset());
+        int first = batch.countBelow(offset);
         BitSet wanted = new BitSet();
-        wanted.set(first, Math.min(batch.recordCount(), first + limits.packKeys()));
-        return OpenBatch.of(batch).keep(wanted).get(0);
+        wanted.set(first, Math.min(batch.stored().recordCount(), first + limits.packKeys()));
+        return batch.keep(wanted).get(0);
     }
 
     private void pass(OpenBatch batch) {

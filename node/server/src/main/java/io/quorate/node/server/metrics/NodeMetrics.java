@@ -21,6 +21,7 @@ import io.quorate.node.protocol.plugin.Plugin;
 import io.quorate.node.replication.bucket.Bucket;
 import io.quorate.node.replication.group.NamespaceGauge;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.server.metrics.CountedBucket.Call;
 import io.quorate.raft.FollowerCause;
 import io.quorate.raft.RaftEvent;
@@ -285,7 +286,7 @@ public final class NodeMetrics implements ReplicaObserver {
 
     @Override
     public void onApplied(long groupId, LogEntry entry) {
-        appliedRecords.inc(entry.recordCount());
+        appliedRecords.inc(PartitionLog.recordsIn(entry));
     }
 
     @Override

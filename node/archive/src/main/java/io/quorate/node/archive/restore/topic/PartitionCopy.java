@@ -78,6 +78,7 @@ final class PartitionCopy {
     private final List<Pack> packs = new ArrayList<>();
     private long lowWatermark;
     private long nextOffset;
+    private long holesEnd;
     private long term;
     private boolean hasAborted;
     private @Nullable PackWriter tail;
@@ -135,6 +136,7 @@ final class PartitionCopy {
         });
         enterTerm(first.term(), restore.getBeganMs());
         lowWatermark = replay.lowWatermark();
+        holesEnd = replay.holesEnd();
         aborted.addAll(replay.transactions().aborted());
         replay.transactions().open().stream()
                 .filter(open -> !cut.getCommittedList().contains(open.producer().id()))
@@ -350,7 +352,7 @@ final class PartitionCopy {
                 new Snapshot(
                         first,
                         nextOffset,
-                        PartitionReplay.stateWith(lowWatermark, nextOffset, hasAborted),
+                        PartitionReplay.stateWith(lowWatermark, nextOffset, hasAborted, holesEnd),
                         founders.encode()));
         ArchiveManifest.getSnapshot(shelf, at);
         Manifest base = source.manifest()
