@@ -40,7 +40,8 @@ public final class LeaderRoute extends PartitionRoute {
     @Override
     void onFailed(Cluster.Target leader, Failure failure) {
         // An overloaded leader still leads. So does one with a full disk, unless another node takes over.
-        // A denial, a link or a fault of the archive says nothing about the leader, which other users of this client still
+        // A denial, a link or a fault of the archive says nothing about the leader, which other users of this client
+        // still
         // need.
         if (!failure.isBackPressure() && !failure.isDenial() && !failure.isSameEverywhere()) {
             cluster.leaderFailed(topic, partition, leader, failure);

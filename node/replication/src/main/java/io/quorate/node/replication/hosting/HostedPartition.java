@@ -156,7 +156,8 @@ final class HostedPartition implements HostedReplica {
     public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
         if (isLinked.test(partition)) {
             answer.accept(new Result.Refused<>(LinkRefusals.lossNotAccepted(partition.name())));
-        } else if (replica().isRunning() && (!replica().base().isWhole() || (keeper != null && keeper.hasLostPacks()))) {
+        } else if (replica().isRunning()
+                && (!replica().base().isWhole() || (keeper != null && keeper.hasLostPacks()))) {
             keeper().acceptLoss(gone, answer);
         } else {
             replica().health().acceptLoss(gone, answer);

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.hosting;
 
-import io.quorate.node.replication.link.LinkStep;
-import io.quorate.node.replication.link.LinkProgress;
 import io.quorate.node.api.ActiveProducer;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Breaks;
@@ -23,6 +21,8 @@ import io.quorate.node.replication.delivery.Dispatcher;
 import io.quorate.node.replication.delivery.PartitionQueues;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.keys.LatestValues;
+import io.quorate.node.replication.link.LinkProgress;
+import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.replication.partition.PartitionReplica;
 import io.quorate.node.replication.queue.DeadRecords;
 import io.quorate.node.replication.queue.Delivery;

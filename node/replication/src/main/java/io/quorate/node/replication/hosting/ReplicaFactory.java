@@ -131,6 +131,7 @@ public final class ReplicaFactory {
         TopicSettings settings = slot.wanted.settings();
         PartitionReplica partition =
                 new PartitionReplica(context, name, opened.log(), cores, logs, coordinators, limits, settings);
-        return new HostedPartition(partition, compactor, queues, limits, each -> isLinked.test(each), opened.base(), settings, recycling);
+        return new HostedPartition(
+                partition, compactor, queues, limits, each -> isLinked.test(each), opened.base(), settings, recycling);
     }
 }

@@ -91,7 +91,13 @@ public record StoredLink(LinkState state, long sourceStart) {
     public static StoredLink read(FieldReader in) {
         return new StoredLink(
                 new LinkState(
-                        in.number(), in.text(), (int) (in.number() - 1), in.number(), in.number(), in.text(), in.flag()),
+                        in.number(),
+                        in.text(),
+                        (int) (in.number() - 1),
+                        in.number(),
+                        in.number(),
+                        in.text(),
+                        in.flag()),
                 in.number());
     }
 }

@@ -131,7 +131,8 @@ final class PartitionCodec {
 
     private static <T> T readRest(ByteBuffer bytes, Function<FieldReader, T> reader) {
         FieldReader in = new FieldReader(
-                Payload.wrap(bytes.array(), bytes.position(), bytes.remaining()), "a partition's transaction, queue or link");
+                Payload.wrap(bytes.array(), bytes.position(), bytes.remaining()),
+                "a partition's transaction, queue or link");
         bytes.position(bytes.limit());
         T value = reader.apply(in);
         in.expectEnd();

@@ -224,7 +224,9 @@ public class PartitionLog {
 
     /** A read must know that from its start, so it is true before the first pack, and before a link's first hole. */
     protected boolean mayHaveHoles() {
-        return isCompacted || holesEnd() > startOffset() || machine.link().state().isFollowing();
+        return isCompacted
+                || holesEnd() > startOffset()
+                || machine.link().state().isFollowing();
     }
 
     /** Neither the base nor the log has a hole from this offset on. */

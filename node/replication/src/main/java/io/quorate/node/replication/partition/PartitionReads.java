@@ -98,13 +98,12 @@ final class PartitionReads {
                 () -> {
                     OptionalLong staleness = stalenessFor(demand);
                     offsetSince(
-                                    appendTimeMillis,
-                                    found -> answer.accept(found.map(offset -> {
-                                        Marks marks = partition.marks().withStaleness(staleness);
-                                        return new FoundOffset(
-                                                freshness.committed() ? Math.min(offset, marks.stableOffset()) : offset,
-                                                marks);
-                                    })));
+                            appendTimeMillis,
+                            found -> answer.accept(found.map(offset -> {
+                                Marks marks = partition.marks().withStaleness(staleness);
+                                return new FoundOffset(
+                                        freshness.committed() ? Math.min(offset, marks.stableOffset()) : offset, marks);
+                            })));
                 },
                 refusal -> answer.accept(new Result.Refused<>(refusal)));
     }

@@ -23,6 +23,7 @@ import io.quorate.node.replication.link.LinkProgress;
 import io.quorate.node.replication.link.LinkState;
 import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.replication.link.LinkStep.Piece;
+import io.quorate.node.replication.partition.ByteLimits;
 import io.quorate.node.virtual.CompactedTopic;
 import io.quorate.node.virtual.KeyedTopic;
 import io.quorate.node.virtual.TransactionalWriter;
@@ -61,6 +62,11 @@ class FollowingPartitionTest {
     private void follow(TopicSettings settings) {
         create(settings);
         copied.follow();
+    }
+
+    private void followWithin(ByteLimits limits) {
+        cluster.all().forEach(node -> node.sources().node().factory().limitBytes(limits));
+        follow(TopicSettings.DEFAULT);
     }
 
     private static LinkStep copy(long fromOffset, Piece... pieces) {
@@ -139,11 +145,15 @@ class FollowingPartitionTest {
         follow(TopicSettings.DEFAULT);
         ReadSpec beyond = VirtualCluster.from(3);
 
-        assertEquals(Reason.TOPIC_LINKED, cluster.read(copied.leader(), PARTITION, beyond).refusal.reason());
+        assertEquals(
+                Reason.TOPIC_LINKED,
+                cluster.read(copied.leader(), PARTITION, beyond).refusal.reason());
         assertTrue(VirtualCluster.marks(copied.leader(), PARTITION).mayHaveHoles());
 
         copied.take(new LinkStep.Release(NUMBER, 2));
-        assertEquals(Reason.BEYOND_TAIL, cluster.read(copied.leader(), PARTITION, beyond).refusal.reason());
+        assertEquals(
+                Reason.BEYOND_TAIL,
+                cluster.read(copied.leader(), PARTITION, beyond).refusal.reason());
         assertTrue(VirtualCluster.marks(copied.leader(), PARTITION).mayHaveHoles());
         assertFalse(cluster.trim(PARTITION, 2).value().mayHaveHoles());
     }
@@ -197,7 +207,9 @@ class FollowingPartitionTest {
         assertEquals(Reason.CHANGE_REFUSED, refusalOf(new LinkStep.Follow(NUMBER - 1, "source")));
 
         copied.take(new LinkStep.Halt(NUMBER, "first"));
-        assertEquals("first", copied.take(new LinkStep.Halt(NUMBER, "second")).state().halt());
+        assertEquals(
+                "first",
+                copied.take(new LinkStep.Halt(NUMBER, "second")).state().halt());
         assertEquals(Reason.CHANGE_REFUSED, refusalOf(copy(1, record(1))));
         assertEquals(Reason.CHANGE_REFUSED, refusalOf(new LinkStep.Trim(NUMBER, 1)));
 
@@ -247,9 +259,11 @@ class FollowingPartitionTest {
         create(TopicSettings.DEFAULT);
         Piece withHole = CopiedPartition.piece(0, new TreeMap<>(Map.of(0L, "a=1", 2L, "b=2")), 0);
 
-        for (Payload batch :
-                List.of(Payload.wrap(Holes.skip(1)), withHole.batch().orElseThrow().payload())) {
-            assertEquals(Reason.CORRUPT_BATCH, cluster.append(PARTITION, batch).refusal.reason());
+        for (Payload batch : List.of(
+                Payload.wrap(Holes.skip(1)), withHole.batch().orElseThrow().payload())) {
+            assertEquals(
+                    Reason.CORRUPT_BATCH,
+                    cluster.append(PARTITION, batch).refusal.reason());
         }
     }
 
@@ -285,7 +299,11 @@ class FollowingPartitionTest {
                 .allMatch(node -> VirtualCluster.marks(node, PARTITION).highWatermark() == 6_003));
         cluster.all()
                 .forEach(node -> assertEquals(
-                        LongStream.rangeClosed(0, 3_001).map(at -> 2 * at).boxed().toList(), offsetsOn(node)));
+                        LongStream.rangeClosed(0, 3_001)
+                                .map(at -> 2 * at)
+                                .boxed()
+                                .toList(),
+                        offsetsOn(node)));
         String tooLarge = "k=" + "x".repeat(TopicSetting.LARGEST_BATCH_BYTES);
         assertEquals(Reason.RECORD_TOO_LARGE, refusalOf(copy(6_003, CopiedPartition.record(6_003, tooLarge))));
     }
@@ -307,8 +325,7 @@ class FollowingPartitionTest {
     @DisplayName("copies nothing into a full namespace")
     void fullNamespace() {
         Refusal full = Refusal.of(Reason.DISK_FULL, "the namespace is full");
-        cluster.all().forEach(node -> node.sources().node().factory().limitBytes((name, bytes) -> Optional.of(full)));
-        follow(TopicSettings.DEFAULT);
+        followWithin((name, bytes) -> Optional.of(full));
 
         assertEquals(full, copied.ask(copy(0, record(0))).refusal());
     }
@@ -360,6 +377,40 @@ class FollowingPartitionTest {
         };
         follower.start();
         cluster.poll("the restatement", () -> applied.contains(EntryType.COMMAND));
+    }
+
+    @Test
+    @DisplayName("keeps the rest of a batch with holes when compaction begins within it")
+    void trimWithinBatch() {
+        follow(CompactedTopic.EAGER);
+        Piece piece = CopiedPartition.piece(0, new TreeMap<>(Map.of(0L, "a=1", 2L, "b=2", 3L, "c=3", 4L, "d=4")), 0);
+        copied.send(copied.leader(), copy(0, piece));
+        copied.take(new LinkStep.Trim(NUMBER, 2));
+
+        copied.topic.await(
+                "a sweep", () -> copied.topic.base(copied.leader()).manifest().sweptOffset() == 5);
+
+        assertEquals(List.of(2L, 3L, 4L), offsetsOn(copied.leader()));
+    }
+
+    @Test
+    @DisplayName("logs an epoch before its first offset")
+    void epochFirst() {
+        int[] admitted = {1};
+        followWithin((name, bytes) -> bytes == 0 || admitted[0]-- > 0
+                ? Optional.empty()
+                : Optional.of(Refusal.of(Reason.DISK_FULL, "no second batch")));
+
+        assertEquals(
+                Reason.DISK_FULL,
+                refusalOf(copy(
+                        0,
+                        CopiedPartition.piece(4, new TreeMap<>(Map.of(0L, "a=1")), 0),
+                        CopiedPartition.piece(4, new TreeMap<>(Map.of(1L, "b=2")), 0))));
+
+        assertEquals(
+                new LinkState(NUMBER, "source", 4, 1, 0, "", false),
+                copied.look().state());
     }
 
     @Test

@@ -160,7 +160,8 @@ class HolesInLogTest implements QueueRegistry {
             }
             records.putAll(batch);
             sourceEnd += random.nextInt(5) == 0 ? hole() : 0;
-            source.add(new Piece(epoch, sourceEnd, CopiedPartition.piece(epoch, batch, 0).batch()));
+            source.add(new Piece(
+                    epoch, sourceEnd, CopiedPartition.piece(epoch, batch, 0).batch()));
         }
     }
 
@@ -209,7 +210,8 @@ class HolesInLogTest implements QueueRegistry {
         Long last = records.lowerKey(progress.nextOffset());
         assertEquals(last == null ? 0 : last + 1, state.recordsEnd());
         if (progress.nextOffset() > sourceStart) {
-            assertTrue(state.sourceEpoch() >= piecesFrom(progress.nextOffset() - 1).get(0).epoch());
+            assertTrue(state.sourceEpoch()
+                    >= piecesFrom(progress.nextOffset() - 1).get(0).epoch());
         }
         return progress;
     }
@@ -318,7 +320,8 @@ class HolesInLogTest implements QueueRegistry {
 
     private void work() {
         LockRequest request = new LockRequest(QUEUE, 30, 1 << 20, 0, false);
-        while (copied.<Boolean>untilLed((partitions, answer) -> partitions.awaitWork(copied.name, QUEUE, 500, answer))) {
+        while (copied.<Boolean>untilLed(
+                (partitions, answer) -> partitions.awaitWork(copied.name, QUEUE, 500, answer))) {
             Delivery delivery = copied.untilLed((partitions, answer) -> partitions.lock(copied.name, request, answer));
             KeyedTopic.recordsOf(delivery.batches()).forEach(record -> delivered.put(record.offset(), record.text()));
             copied.<List<Boolean>>untilLed((partitions, answer) ->

@@ -85,7 +85,8 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         if (!acceptsHoles && slice.marks().mayHaveHoles() && hasHole(slice, fromOffset)) {
             return Optional.of(Refusal.of(
                             Refusal.Reason.INVALID_ARGUMENT,
-                            "the topic is compacted or was copied by a link, so some offsets between " + fromOffset + " and "
+                            "the topic is compacted or was copied by a link, so some offsets between " + fromOffset
+                                    + " and "
                                     + Math.max(slice.nextOffset(), slice.marks().floor())
                                     + " have no record, and this client cannot pass such holes;"
                                     + " upgrade the client, or set accepts_holes or plain in its request")
