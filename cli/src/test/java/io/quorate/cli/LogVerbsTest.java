@@ -34,6 +34,7 @@ import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.Compression;
+import io.quorate.wire.Holes;
 import io.quorate.wire.RecordBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -128,6 +129,30 @@ class LogVerbsTest {
                     new EntryId(4, ENTRIES + 1), EntryType.RECORDS, 38, claimed, 21_000, Payload.wrap(batch))));
             store.force();
         }
+    }
+
+    @Test
+    @DisplayName("dump and verify take a link's holes for no damage")
+    void holes() {
+        RecordBatchBuilder batch = RecordBatchBuilder.version2(0, BatchCompressor.NONE);
+        batch.append(0, null, bytes("first"));
+        batch.leaveHole(3);
+        batch.append(0, null, bytes("last"));
+        try (DataDirectory data = DataDirectory.open(disk, directory.resolve("node"), "demo", 2, 0xabc);
+                LogStore store = open(data, 3)) {
+            store.append(List.of(
+                    new LogEntry(new EntryId(4, 21), EntryType.RECORDS, 38, 62, 0, Payload.wrap(Holes.skip(62))),
+                    new LogEntry(
+                            new EntryId(4, 22), EntryType.RECORDS, 100, 5, 0, Payload.wrap(batch.build(0, 0, 0)))));
+            store.force();
+        }
+
+        Ran ran = cli.run("log", "dump", "node", "--group", "3", "--from", "21", "--records");
+
+        assertEquals(0, ran.exitCode(), ran.out());
+        assertTrue(ran.out().contains("\tno records: a link has skipped to offset 100\n"), ran.out());
+        assertTrue(ran.out().endsWith("\t104\t1970-01-01T00:00:00Z\tvalue \"last\"\n"), ran.out());
+        assertEquals(0, cli.run("log", "verify", "node", "--records").exitCode());
     }
 
     @Test

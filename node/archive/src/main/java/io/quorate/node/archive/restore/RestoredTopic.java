@@ -19,7 +19,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *
  * @param state with its places on the new nodes
  * @param formerReplicas its replication factor in the source
- * @param records also those that are aborted, lost from a base, or trimmed since the last manifest
+ * @param records also those that are aborted, lost from a base, or trimmed since the last manifest. A link's holes since then
+ *     count too
  * @param copiedBytes the entries that go into the directory
  * @param packBytes the packs that stay in the bucket at first
  * @param isPastRetention whether the source's {@code retention.ms} would delete some of the records at once

@@ -287,7 +287,9 @@ class FollowingPartitionTest {
     void largeCopy() {
         follow(TopicSettings.DEFAULT);
         List<Piece> pieces = new ArrayList<>();
-        LongStream.range(0, 3_000).forEach(at -> pieces.add(CopiedPartition.record(2 * at, "k=" + "x".repeat(1_000))));
+        // Raft is the first to be full of small batches, and the budget of large ones.
+        LongStream.range(0, 3_000)
+                .forEach(at -> pieces.add(CopiedPartition.record(2 * at, "k=" + "x".repeat(at < 2_000 ? 1 : 5_000))));
         pieces.add(CopiedPartition.record(6_000, "k=" + "x".repeat(TopicSetting.LARGEST_BATCH_BYTES - 100)));
         VirtualNode leader = copied.leader();
 

@@ -15,6 +15,10 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.archive.api.TopicRestore;
+import io.quorate.node.archive.restore.ClusterRestore;
+import io.quorate.node.archive.restore.RestorePoint;
+import io.quorate.node.archive.restore.RestoreRequest;
+import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.link.LinkProgress;
 import io.quorate.node.replication.link.LinkState;
@@ -73,8 +77,10 @@ class HolesInLogTest implements QueueRegistry {
         }
     }
 
-    private final ArchivedCluster archived = new ArchivedCluster(3);
-    private final VirtualCluster cluster = archived.cluster;
+    // A restore of the cluster replaces both.
+    private ArchivedCluster archived = ArchivedCluster.stopped(3);
+    private VirtualCluster cluster = archived.cluster;
+
     private final List<Piece> source = new ArrayList<>();
     private final NavigableMap<Long, String> records = new TreeMap<>();
     private final NavigableMap<Long, String> delivered = new TreeMap<>();
@@ -88,10 +94,14 @@ class HolesInLogTest implements QueueRegistry {
 
     @ParameterizedTest(name = "{0}, run {1}")
     @CsvSource({"PLAIN,1", "PLAIN,2", "COMPACTED,3", "COMPACTED,4", "TIERED,5", "TIERED,6"})
-    @DisplayName("gives readers, a queue and a restored topic exactly the source's records:")
+    @DisplayName("gives readers, a queue and restores exactly the source's records:")
     void equalsSource(Kind asked, int run) {
         kind = asked;
         random = new Random(ClusterSeed.of(900 + run));
+        if (run % 2 == 1) {
+            cluster.all().forEach(node -> node.joins = new ArchiveSetup.Joins(3, 0, 1 << 20));
+        }
+        archived.start();
         copied = new CopiedPartition(cluster, kind.settings);
         for (VirtualNode node : cluster.all()) {
             node.onAdmitted = sources -> sources.node().factory().findQueuesIn(this);
@@ -130,6 +140,7 @@ class HolesInLogTest implements QueueRegistry {
         if (kind == Kind.TIERED) {
             compactLater();
         }
+        restoreCluster();
     }
 
     // ---- the source
@@ -348,6 +359,37 @@ class HolesInLogTest implements QueueRegistry {
         }
         cluster.lastingLeader(as);
         assertEquals(sourceEnd, cluster.append(as, KeyedTopic.batch(1, 0, 0, "no=link")).baseOffset);
+    }
+
+    private void restoreCluster() {
+        LinkState state = copied.look().state();
+        archived.awaitReceipt();
+        cluster.running().forEach(VirtualNode::kill);
+        archived = archived.beside(3, "test");
+        cluster = archived.cluster;
+        long now = cluster.currentTimeMillis();
+        RestoreRequest request =
+                new RestoreRequest(Optional.of("test"), Optional.empty(), List.of(1, 2, 3), Optional.of("test"), false);
+        ClusterRestore.plan(
+                        cluster.node(1).disk(),
+                        CompactedTopic.DATA,
+                        archived.bucket,
+                        request,
+                        RestorePoint.Workers.ONE,
+                        now)
+                .run(now, now, bytes -> {});
+        archived.start();
+        cluster.poll("all replicas", () -> cluster.metadataLeader()
+                .sources()
+                .metadata()
+                .registry()
+                .movingGroups()
+                .isEmpty());
+
+        compareReplicas(PARTITION);
+        Answer<LinkProgress> restored = copied.send(cluster.lastingLeader(PARTITION), new LinkStep.Look());
+        cluster.await("the link's state", restored::isThere);
+        assertEquals(state, restored.value().state());
     }
 
     // ---- the test stands in for the registry of queues
