@@ -15,6 +15,7 @@ import io.quorate.client.internal.admin.ClusterAdmin;
 import io.quorate.client.internal.admin.FreshTopics;
 import io.quorate.client.internal.admin.GroupAdmin;
 import io.quorate.client.internal.admin.IssuerCalls;
+import io.quorate.client.internal.admin.LinkCalls;
 import io.quorate.client.internal.admin.NamespaceCalls;
 import io.quorate.client.internal.admin.QueueCalls;
 import io.quorate.client.internal.admin.SecurityCalls;
@@ -43,6 +44,7 @@ import io.quorate.client.internal.route.TopicValues;
 import io.quorate.client.internal.session.AppendSessions;
 import io.quorate.client.internal.transaction.TopicProducers;
 import io.quorate.client.internal.transaction.TransactionRunner;
+import io.quorate.client.link.Links;
 import io.quorate.client.queue.Queues;
 import io.quorate.client.queue.Worker;
 import io.quorate.client.queue.WorkerConfig;
@@ -148,6 +150,12 @@ public final class QuorateClient implements AutoCloseable {
     public Queues queues() {
         checkOpen();
         return new QueueCalls(cluster);
+    }
+
+    /** Creates, describes, promotes and deletes links, which copy topics from Kafka. */
+    public Links links() {
+        checkOpen();
+        return new LinkCalls(cluster);
     }
 
     /** Lists, describes and aborts transactions. */

@@ -304,6 +304,9 @@ class ArchitectureTest {
                 rule(
                         "it uses only the lowest layer of kafka-clients, which changes least",
                         noClasses()
+                                .that()
+                                // The proof of a link must read the source as an application does.
+                                .resideOutsideOfPackage("io.quorate.kafka.proof..")
                                 .should(use(resideInAnyPackage("org.apache.kafka..")
                                         .and(not(resideInAnyPackage(
                                                 "org.apache.kafka.common",
@@ -612,6 +615,7 @@ class ArchitectureTest {
                                         "io.quorate.client.codec",
                                         "io.quorate.client.consumer",
                                         "io.quorate.client.flow",
+                                        "io.quorate.client.link",
                                         "io.quorate.client.queue",
                                         "io.quorate.client.security",
                                         "io.quorate.client.transaction")
@@ -623,6 +627,7 @@ class ArchitectureTest {
                                         "io.quorate.client.codec",
                                         "io.quorate.client.consumer",
                                         "io.quorate.client.flow",
+                                        "io.quorate.client.link",
                                         "io.quorate.client.queue",
                                         "io.quorate.client.security",
                                         "io.quorate.client.transaction",

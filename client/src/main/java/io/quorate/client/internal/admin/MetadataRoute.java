@@ -29,6 +29,9 @@ final class MetadataRoute implements Call.Route {
     /** A node that hangs costs at most this time. */
     private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    /** The metadata leader waits this long for the source of a link. */
+    private static final int SOURCE_SECONDS = 30;
+
     private static final int UNSURE_ANSWERS = 4;
 
     private final Cluster cluster;
@@ -43,6 +46,9 @@ final class MetadataRoute implements Call.Route {
 
     /** Whether the call ends with the first attempt that may have taken effect. */
     private final boolean isOnce;
+
+    /** Whether the answer has to wait for the source of a link. */
+    private boolean asksSource;
 
     private MetadataRoute(Cluster cluster) {
         this(cluster, Optional.empty(), /* isOnce= */ false);
@@ -74,6 +80,19 @@ final class MetadataRoute implements Call.Route {
             Cluster cluster, String what, MethodDescriptor<Q, R> method, Q request) {
         MetadataRoute route = new MetadataRoute(cluster, Optional.empty(), /* isOnce= */ true);
         return new Call<>(cluster, route, what, method, () -> request, true).start();
+    }
+
+    /** As {@link #ask} or {@link #change}, for a request that the leader answers only after it has asked a link's source. */
+    static <Q, R> CompletableFuture<R> withSource(
+            Cluster cluster, String what, MethodDescriptor<Q, R> method, Q request, boolean changes) {
+        MetadataRoute route = new MetadataRoute(cluster);
+        route.asksSource = true;
+        return new Call<>(cluster, route, what, method, () -> request, changes).start();
+    }
+
+    @Override
+    public long extraNanos() {
+        return asksSource ? TimeUnit.SECONDS.toNanos(SOURCE_SECONDS) : 0;
     }
 
     /**
@@ -110,7 +129,7 @@ final class MetadataRoute implements Call.Route {
 
     private void send(Call<?, ?> call, NodeConnection node, long attemptNanos) {
         if (probe.isEmpty()) {
-            call.send(node, isOnce ? call.nanosLeft() : attemptNanos);
+            call.send(node, isOnce ? call.nanosLeft() : Math.min(attemptNanos + extraNanos(), call.nanosLeft()));
             return;
         }
         node.unary(
@@ -243,7 +262,7 @@ final class MetadataRoute implements Call.Route {
 
     @Override
     public QuorateException timedOut(String what, Outcome outcome) {
-        String within = cluster.withinTimeout();
+        String within = cluster.withinTimeout() + (asksSource ? " and " + SOURCE_SECONDS + " s for the source" : "");
         Outage outage = cluster.outage(lastRefusal);
         String result = lastRefusal
                 .map(refusal -> " did not succeed " + within + ": " + refusal.message())

@@ -350,7 +350,7 @@ public final class SecurityCalls implements SecurityAdmin {
                 request.toBuilder().setField(id, UUID.randomUUID().toString()).build();
     }
 
-    private <R> R await(String what, Supplier<CompletableFuture<R>> call) {
+    <R> R await(String what, Supplier<CompletableFuture<R>> call) {
         cluster.loop().checkNotCurrent();
         try {
             return cluster.loop().await(call.get());

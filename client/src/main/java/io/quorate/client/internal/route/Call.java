@@ -30,6 +30,11 @@ public final class Call<Q, R> {
 
         default void onAnswer(NodeConnection node) {}
 
+        /** The time that the call gets on top of the request timeout. */
+        default long extraNanos() {
+            return 0;
+        }
+
         /** The call has its result, so a search may stop. */
         default void onEnd() {}
 
@@ -75,7 +80,7 @@ public final class Call<Q, R> {
         this.answer = loop.newFuture();
         this.tasks =
                 new LoopTasks(loop, bug -> answer.completeExceptionally(LoopTasks.exception(what, bug, outcome())));
-        this.timeoutNanos = Durations.nanos(cluster.config().requestTimeout());
+        this.timeoutNanos = Durations.nanos(cluster.config().requestTimeout()) + route.extraNanos();
         this.deadlineNanos = loop.nanoTime() + timeoutNanos;
     }
 

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.internal.admin;
+
+import io.grpc.MethodDescriptor;
+import io.quorate.client.internal.net.Arguments;
+import io.quorate.client.internal.route.Cluster;
+import io.quorate.client.link.LinkConfig;
+import io.quorate.client.link.LinkInfo;
+import io.quorate.client.link.LinkPlan;
+import io.quorate.client.link.Links;
+import io.quorate.client.link.Promotion;
+import io.quorate.client.link.PromotionStatus;
+import io.quorate.v1.CreateLinkRequest;
+import io.quorate.v1.CreateLinkResponse;
+import io.quorate.v1.DeleteLinkRequest;
+import io.quorate.v1.DescribeLinkRequest;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkSelection;
+import io.quorate.v1.LinkServiceGrpc;
+import io.quorate.v1.LinkedTopic;
+import io.quorate.v1.ListLinksRequest;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/** Turns the requests of {@link Links} into calls. */
+public final class LinkCalls implements Links {
+    private final Cluster cluster;
+    private final SecurityCalls calls;
+
+    public LinkCalls(Cluster cluster) {
+        this.cluster = cluster;
+        this.calls = new SecurityCalls(cluster);
+    }
+
+    @Override
+    public LinkPlan create(String link, LinkConfig config) {
+        return create(link, config, /* dryRun= */ false);
+    }
+
+    @Override
+    public LinkPlan previewCreate(String link, LinkConfig config) {
+        return create(link, config, /* dryRun= */ true);
+    }
+
+    private LinkPlan create(String link, LinkConfig config, boolean dryRun) {
+        Arguments.requireNotNegative("maxBytesPerSecond", config.maxBytesPerSecond());
+        CreateLinkRequest request = CreateLinkRequest.newBuilder()
+                .setLink(link)
+                .setSelection(LinkSelection.newBuilder()
+                        .setAllTopics(config.allTopics())
+                        .addAllTopics(config.topics())
+                        .addAllPrefixes(config.prefixes())
+                        .addAllExcludedTopics(config.excludedTopics()))
+                .setMaxBytesPerSecond(config.maxBytesPerSecond())
+                .setDryRun(dryRun)
+                .build();
+        CreateLinkResponse plan =
+                withSource("creation of link '" + link + "'", LinkServiceGrpc.getCreateLinkMethod(), request, !dryRun);
+        return new LinkPlan(
+                plan.getCreated(),
+                plan.getSourceClusterId(),
+                plan.getTopicsList().stream()
+                        .map(topic -> new LinkPlan.Topic(topic.getName(), topic.getPartitions(), topic.getOffsets()))
+                        .toList(),
+                plan.getGroups(),
+                plan.getProblemsList(),
+                plan.getWarningsList());
+    }
+
+    @Override
+    public LinkInfo describe(String link) {
+        var request = DescribeLinkRequest.newBuilder().setLink(link).build();
+        return info(calls.ask("description of link '" + link + "'", LinkServiceGrpc.getDescribeLinkMethod(), request)
+                .getLink());
+    }
+
+    @Override
+    public List<LinkInfo> list() {
+        return calls
+                .ask("list of links", LinkServiceGrpc.getListLinksMethod(), ListLinksRequest.getDefaultInstance())
+                .getLinksList()
+                .stream()
+                .map(LinkCalls::info)
+                .toList();
+    }
+
+    @Override
+    public PromotionStatus promote(String link, Promotion promotion) {
+        return promote(link, promotion, /* dryRun= */ false);
+    }
+
+    @Override
+    public PromotionStatus previewPromote(String link, Promotion promotion) {
+        return promote(link, promotion, /* dryRun= */ true);
+    }
+
+    private PromotionStatus promote(String link, Promotion promotion, boolean dryRun) {
+        PromoteLinkRequest request = PromoteLinkRequest.newBuilder()
+                .setLink(link)
+                .addAllTopics(promotion.topics())
+                .setAcceptDifferences(promotion.differencesAccepted())
+                .setDryRun(dryRun)
+                .build();
+        PromoteLinkResponse status = withSource(
+                "promotion of link '" + link + "'", LinkServiceGrpc.getPromoteLinkMethod(), request, !dryRun);
+        return new PromotionStatus(status.getTopicsList(), status.getObstaclesList(), status.getDone());
+    }
+
+    @Override
+    public boolean delete(String link) {
+        String what = "deletion of link '" + link + "'";
+        var request = DeleteLinkRequest.newBuilder().setLink(link).build();
+        return calls.await(
+                        what, () -> MetadataRoute.change(cluster, what, LinkServiceGrpc.getDeleteLinkMethod(), request))
+                .getDeleted();
+    }
+
+    private <Q, R> R withSource(String what, MethodDescriptor<Q, R> method, Q request, boolean changes) {
+        return calls.await(what, () -> MetadataRoute.withSource(cluster, what, method, request, changes));
+    }
+
+    private static LinkInfo info(LinkDescription link) {
+        LinkSelection selection = link.getSelection();
+        return new LinkInfo(
+                link.getName(),
+                link.getSourceClusterId(),
+                LinkConfig.NONE
+                        .withAllTopics(selection.getAllTopics())
+                        .withTopics(selection.getTopicsList())
+                        .withPrefixes(selection.getPrefixesList())
+                        .withExcludedTopics(selection.getExcludedTopicsList())
+                        .withMaxBytesPerSecond(link.getMaxBytesPerSecond()),
+                Optional.of(link.getCopiedUntilMs())
+                        .filter(millis -> millis > 0)
+                        .map(Instant::ofEpochMilli),
+                link.getTroublesList(),
+                link.getOffsetsBehind(),
+                Optional.of(link.getRemainingMs()).filter(millis -> millis > 0).map(Duration::ofMillis),
+                link.getGroups(),
+                link.getTopicsList().stream().map(LinkCalls::topic).toList());
+    }
+
+    private static LinkInfo.Topic topic(LinkedTopic topic) {
+        LinkInfo.State state = Stream.of(LinkInfo.State.values())
+                .filter(known -> topic.getState().name().equals("STATE_" + known.name()))
+                .findFirst()
+                .orElse(LinkInfo.State.UNKNOWN);
+        return new LinkInfo.Topic(
+                topic.getName(),
+                state,
+                topic.getPartitionsList().stream()
+                        .map(ends -> new LinkInfo.Partition(
+                                ends.getNextOffset(),
+                                ends.getSourceNextOffset() < 0
+                                        ? OptionalLong.empty()
+                                        : OptionalLong.of(ends.getSourceNextOffset())))
+                        .toList());
+    }
+}

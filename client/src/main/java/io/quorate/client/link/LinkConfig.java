@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.link;
+
+import java.util.List;
+
+/** The topics that a link copies, also those that the source gets later, and its rate. Immutable. */
+public final class LinkConfig {
+    /** Selects no topic yet. */
+    public static final LinkConfig NONE = new LinkConfig(false, List.of(), List.of(), List.of(), 0);
+
+    private final boolean allTopics;
+    private final List<String> topics;
+    private final List<String> prefixes;
+    private final List<String> excludedTopics;
+    private final long maxBytesPerSecond;
+
+    private LinkConfig(
+            boolean allTopics,
+            List<String> topics,
+            List<String> prefixes,
+            List<String> excludedTopics,
+            long maxBytesPerSecond) {
+        this.allTopics = allTopics;
+        this.topics = List.copyOf(topics);
+        this.prefixes = List.copyOf(prefixes);
+        this.excludedTopics = List.copyOf(excludedTopics);
+        this.maxBytesPerSecond = maxBytesPerSecond;
+    }
+
+    /** Internal topics never count. */
+    public LinkConfig withAllTopics(boolean all) {
+        return new LinkConfig(all, topics, prefixes, excludedTopics, maxBytesPerSecond);
+    }
+
+    public LinkConfig withTopics(List<String> names) {
+        return new LinkConfig(allTopics, names, prefixes, excludedTopics, maxBytesPerSecond);
+    }
+
+    public LinkConfig withPrefixes(List<String> beginnings) {
+        return new LinkConfig(allTopics, topics, beginnings, excludedTopics, maxBytesPerSecond);
+    }
+
+    /** These topics stay behind, even if they are selected. */
+    public LinkConfig withExcludedTopics(List<String> names) {
+        return new LinkConfig(allTopics, topics, prefixes, names, maxBytesPerSecond);
+    }
+
+    /** @param limit how much each node may fetch for this link; 0 means no limit */
+    public LinkConfig withMaxBytesPerSecond(long limit) {
+        return new LinkConfig(allTopics, topics, prefixes, excludedTopics, limit);
+    }
+
+    public boolean allTopics() {
+        return allTopics;
+    }
+
+    public List<String> topics() {
+        return topics;
+    }
+
+    public List<String> prefixes() {
+        return prefixes;
+    }
+
+    public List<String> excludedTopics() {
+        return excludedTopics;
+    }
+
+    public long maxBytesPerSecond() {
+        return maxBytesPerSecond;
+    }
+}

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.client.link;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** How far a link has copied. */
+public final class LinkInfo {
+    /** The state of a linked topic. Later releases may add constants. */
+    public enum State {
+        /** A state of a newer release. */
+        UNKNOWN,
+        /** The first copy has not reached the end yet. */
+        COPYING,
+        FOLLOWING,
+        /** A partition cannot go on. It keeps its records. */
+        HALTED,
+        /** The promotion is decided, and not all partitions take appends yet. */
+        PROMOTING,
+        PROMOTED;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /** A topic of a link. */
+    public static final class Topic {
+        private final String name;
+        private final State state;
+        private final List<Partition> partitions;
+
+        public Topic(String name, State state, List<Partition> partitions) {
+            this.name = name;
+            this.state = state;
+            this.partitions = List.copyOf(partitions);
+        }
+
+        public String name() {
+            return name;
+        }
+
+        public State state() {
+            return state;
+        }
+
+        /** By number. */
+        public List<Partition> partitions() {
+            return partitions;
+        }
+    }
+
+    /** The ends of a partition on both sides. */
+    public static final class Partition {
+        private final long nextOffset;
+        private final OptionalLong sourceNextOffset;
+
+        public Partition(long nextOffset, OptionalLong sourceNextOffset) {
+            this.nextOffset = nextOffset;
+            this.sourceNextOffset = sourceNextOffset;
+        }
+
+        /** The end of the copy. From the promotion on, it is the first offset that applications write here. */
+        public long nextOffset() {
+            return nextOffset;
+        }
+
+        /** The end at the source; empty if unknown. */
+        public OptionalLong sourceNextOffset() {
+            return sourceNextOffset;
+        }
+    }
+
+    private final String name;
+    private final String sourceClusterId;
+    private final LinkConfig config;
+    private final Optional<Instant> copiedUntil;
+    private final List<String> troubles;
+    private final long offsetsBehind;
+    private final Optional<Duration> remaining;
+    private final int groups;
+    private final List<Topic> topics;
+
+    public LinkInfo(
+            String name,
+            String sourceClusterId,
+            LinkConfig config,
+            Optional<Instant> copiedUntil,
+            List<String> troubles,
+            long offsetsBehind,
+            Optional<Duration> remaining,
+            int groups,
+            List<Topic> topics) {
+        this.name = name;
+        this.sourceClusterId = sourceClusterId;
+        this.config = config;
+        this.copiedUntil = copiedUntil;
+        this.troubles = List.copyOf(troubles);
+        this.offsetsBehind = offsetsBehind;
+        this.remaining = remaining;
+        this.groups = groups;
+        this.topics = List.copyOf(topics);
+    }
+
+    public String name() {
+        return name;
+    }
+
+    public String sourceClusterId() {
+        return sourceClusterId;
+    }
+
+    public LinkConfig config() {
+        return config;
+    }
+
+    /** The FOLLOWING topics and their groups have all that the source had committed by this time; empty if unknown. */
+    public Optional<Instant> copiedUntil() {
+        return copiedUntil;
+    }
+
+    /** What an operator must look at. Each names its cure. */
+    public List<String> troubles() {
+        return troubles;
+    }
+
+    /** The offsets of the source that are not copied yet, as far as they are known. */
+    public long offsetsBehind() {
+        return offsetsBehind;
+    }
+
+    /** How long those will take at the recent rate; empty if unknown. */
+    public Optional<Duration> remaining() {
+        return remaining;
+    }
+
+    /** The number of consumer groups whose offsets are copied. */
+    public int groups() {
+        return groups;
+    }
+
+    /** Empty in a list of links. */
+    public List<Topic> topics() {
+        return topics;
+    }
+}
