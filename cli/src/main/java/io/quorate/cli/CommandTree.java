@@ -25,6 +25,7 @@ import io.quorate.cli.dev.DevVerb;
 import io.quorate.cli.events.EventsVerb;
 import io.quorate.cli.explain.ExplainVerb;
 import io.quorate.cli.group.GroupVerb;
+import io.quorate.cli.link.LinkVerb;
 import io.quorate.cli.log.LogVerb;
 import io.quorate.cli.nodes.ClusterInitVerb;
 import io.quorate.cli.nodes.ClusterResizeVerb;
@@ -149,6 +150,7 @@ final class CommandTree {
         verbs.put("queue", QueueVerb::new);
         verbs.put("transaction", TransactionVerb::new);
         verbs.put("dead-letters", DeadLettersVerb::new);
+        verbs.put("link", LinkVerb::new);
         verbs.put(
                 "cluster",
                 context -> new ClusterVerb(

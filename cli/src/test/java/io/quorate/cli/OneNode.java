@@ -23,14 +23,14 @@ import java.util.concurrent.Callable;
  * Starts a cluster of one node in this process, on free ports. A stopped server keeps 16 MiB or more outside the heap until it is
  * collected, so a test that has it in a static field clears that field.
  */
-final class OneNode {
+public final class OneNode {
     private OneNode() {}
 
     static QuorateServer start(Path directory) throws InterruptedException {
         return start(directory, Map.of());
     }
 
-    static QuorateServer start(Path directory, Map<String, String> environment) throws InterruptedException {
+    public static QuorateServer start(Path directory, Map<String, String> environment) throws InterruptedException {
         return start(directory, environment, LoopbackPorts.check(List.of(0, 0)));
     }
 

@@ -26,12 +26,15 @@ import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.Issuer;
 import io.quorate.v1.IssuerServiceGrpc;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkServiceGrpc;
 import io.quorate.v1.ListEventsRequest;
 import io.quorate.v1.ListEventsResponse;
 import io.quorate.v1.ListGroupSummariesRequest;
 import io.quorate.v1.ListGroupSummariesResponse;
 import io.quorate.v1.ListGroupsRequest;
 import io.quorate.v1.ListIssuersRequest;
+import io.quorate.v1.ListLinksRequest;
 import io.quorate.v1.ListNamespacesRequest;
 import io.quorate.v1.ListOrder;
 import io.quorate.v1.ListPartitionSummariesRequest;
@@ -352,6 +355,15 @@ public final class ClusterProbe implements AutoCloseable {
                 .stream()
                 .flatMap(answer -> answer.getNamespacesList().stream())
                 .map(Namespace::getPrefix)
+                .toList();
+    }
+
+    /** As {@link #groups}, for the names of links. */
+    public List<String> links(Collection<String> addresses, Duration patience) {
+        return askAny(addresses, patience, LinkServiceGrpc.getListLinksMethod(), ListLinksRequest.getDefaultInstance())
+                .stream()
+                .flatMap(answer -> answer.getLinksList().stream())
+                .map(LinkDescription::getName)
                 .toList();
     }
 

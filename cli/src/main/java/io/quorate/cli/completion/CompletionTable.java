@@ -81,7 +81,8 @@ final class CompletionTable {
             argument.completionCandidates().forEach(candidate -> kinds.add(candidate.toLowerCase(Locale.ROOT)));
         }
         for (String part : argument.paramLabel().split("\\|")) {
-            if (part.matches("[a-z-]+|FILE|DIR|TOPIC|NODE|GROUP|QUEUE|TRANSACTION|NAMESPACE|ISSUER|USER|CONTEXT")) {
+            if (part.matches(
+                    "[a-z-]+|FILE|DIR|TOPIC|NODE|GROUP|QUEUE|TRANSACTION|NAMESPACE|LINK|ISSUER|USER|CONTEXT")) {
                 kinds.add(part);
             } else if (part.startsWith("TOPIC/") || part.startsWith("TOPIC[/")) {
                 kinds.add("PARTITION");

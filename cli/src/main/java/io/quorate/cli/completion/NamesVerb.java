@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         name = "names",
         hidden = true,
         header =
-                "Print the topics, partitions, nodes, groups, queues, transactions, namespaces, users or contexts that begin with a text.")
+                "Print the topics, partitions, nodes, groups, queues, transactions, namespaces, links, users or contexts that begin with a text.")
 public final class NamesVerb extends ClientVerb {
     /** The time limit if nodes hang. On a busy machine even the first call of a JVM takes more than a second. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -41,6 +41,7 @@ public final class NamesVerb extends ClientVerb {
         QUEUE,
         TRANSACTION,
         NAMESPACE,
+        LINK,
         ISSUER,
         USER,
         CONTEXT
@@ -83,6 +84,9 @@ public final class NamesVerb extends ClientVerb {
         }
         if (kind == Kind.NAMESPACE) {
             return probe.namespaces(bootstrap().addresses(), PATIENCE).stream();
+        }
+        if (kind == Kind.LINK) {
+            return harmless(probe.links(bootstrap().addresses(), PATIENCE));
         }
         if (kind == Kind.ISSUER) {
             return probe.issuers(bootstrap().addresses(), PATIENCE).stream();

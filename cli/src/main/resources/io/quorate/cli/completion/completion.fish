@@ -85,7 +85,7 @@ function __quorate_complete
                 __fish_complete_path "$typed"
             case DIR
                 __fish_complete_directories "$typed"
-            case TOPIC PARTITION NODE GROUP QUEUE TRANSACTION NAMESPACE ISSUER USER CONTEXT
+            case TOPIC PARTITION NODE GROUP QUEUE TRANSACTION NAMESPACE LINK ISSUER USER CONTEXT
                 $command names $kind "$typed" $connection 2>/dev/null </dev/null
             case -
             case '*'

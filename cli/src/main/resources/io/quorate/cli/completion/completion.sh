@@ -82,7 +82,7 @@ _quorate_candidates() {
     for kind in $verbs ${kinds//,/ }; do
         case $kind in
             FILE | DIR | -) ;;
-            TOPIC | PARTITION | NODE | GROUP | QUEUE | TRANSACTION | NAMESPACE | ISSUER | USER | CONTEXT)
+            TOPIC | PARTITION | NODE | GROUP | QUEUE | TRANSACTION | NAMESPACE | LINK | ISSUER | USER | CONTEXT)
                 "$command" names "$kind" "$1" "${connection[@]}" 2>/dev/null </dev/null
                 ;;
             "$1"*) printf '%s\n' "$kind" ;;

@@ -33,8 +33,8 @@ import org.apache.kafka.common.message.DescribeClientQuotasResponseData.ValueDat
 record ClientQuotas(Protocol.Host host) {
     private static final String USER = "user";
     private static final Set<String> ENTITY_TYPES = Set.of(USER, "client-id", "ip");
-    private static final String WRITE_RATE = "producer_byte_rate";
-    private static final String READ_RATE = "consumer_byte_rate";
+    static final String WRITE_RATE = "producer_byte_rate";
+    static final String READ_RATE = "consumer_byte_rate";
     private static final byte MATCH_NAME = 0;
     private static final byte MATCH_DEFAULT = 1;
     private static final byte MATCH_ANY = 2;
@@ -160,7 +160,7 @@ record ClientQuotas(Protocol.Host host) {
         access.changeFor(principal, SecurityServiceGrpc.getSetQuotaMethod(), change.build(), then);
     }
 
-    private static Optional<Failure> flawOfEntity(List<AlterClientQuotasRequestData.EntityData> entity) {
+    static Optional<Failure> flawOfEntity(List<AlterClientQuotasRequestData.EntityData> entity) {
         if (entity.size() != 1 || !entity.get(0).entityType().equals(USER)) {
             return Optional.of(
                     Failure.invalid("a quota belongs to a user or to the default user; leave out client-id and ip"));
@@ -183,7 +183,7 @@ record ClientQuotas(Protocol.Host host) {
                 .map(Failure::invalid);
     }
 
-    private static Optional<String> flawOfLimit(OpData limit) {
+    static Optional<String> flawOfLimit(OpData limit) {
         if (!limit.key().equals(WRITE_RATE) && !limit.key().equals(READ_RATE)) {
             return Optional.of("only " + WRITE_RATE + " and " + READ_RATE
                     + " can be set here; 'quorate quota set' also limits requests and connections");

@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.link;
+
+import io.quorate.node.links.proof.PartitionRecords;
+import io.quorate.node.links.proof.PartitionRecords.Cursor;
+import io.quorate.node.links.proof.PartitionRecords.Entry;
+import io.quorate.node.links.proof.PartitionRecords.OutOfRangeException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+
+/**
+ * Compares the records of one partition on both sides of a link, while retention, compaction and producers go on.
+ *
+ * <p>Each side compacts by itself. So in a compacted topic, a record that only one side has is a suspect at first:
+ *
+ * <ol>
+ *   <li>A later record with its key clears it, on either side, also beyond the compared offsets.
+ *   <li>A value that remains is a difference, if its side still has it. Compaction may have removed it meanwhile, together
+ *       with the tombstone that would have cleared it.
+ *   <li>A tombstone that remains is a difference only if the other side still has an older value of its key.
+ * </ol>
+ *
+ * <p>After a promotion, applications may delete a key here, and its tombstone expires. So a value that only the source has
+ * stays undecided, unless the copy still has all that was written since.
+ *
+ * <p>The suspects are settled whenever their number reaches a limit. That bounds the memory, and costs further reads.
+ */
+final class RecordComparison {
+    /** Compaction may replace the record that clears a suspect by one beyond the end of a read, so the read goes on. */
+    private static final int MAX_READS_AHEAD = 8;
+
+    interface Listener {
+        void onDifference(long offset, String what);
+
+        /** The logs no longer tell whether this is a difference. */
+        void onUndecided(long offset, String what);
+
+        /** Says what the result does not cover, although nothing is wrong. */
+        void onNote(String what);
+
+        /** Both sides have a record at this offset. */
+        void onCompared(long offset);
+    }
+
+    /** Half of a key's SHA-256, since keys can be large. */
+    private record KeyHash(long high, long low) {}
+
+    private record Suspect(long offset, boolean atSource, boolean isTombstone) {}
+
+    private final PartitionRecords source;
+    private final PartitionRecords copy;
+    private final boolean compacted;
+    private final int maxSuspects;
+    private final Listener listener;
+    private final MessageDigest digest;
+    private final Map<KeyHash, Suspect> suspects = new HashMap<>();
+    /** Both sides have been read up to this offset. */
+    private long position;
+
+    private OptionalLong promotedAt = OptionalLong.empty();
+
+    RecordComparison(
+            PartitionRecords source, PartitionRecords copy, boolean compacted, int maxSuspects, Listener listener) {
+        this.source = source;
+        this.copy = copy;
+        this.compacted = compacted;
+        this.maxSuspects = maxSuspects;
+        this.listener = listener;
+        try {
+            digest = MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /**
+     * Returns the end of the source.
+     *
+     * @param copyStart where the copy began before this call
+     * @param copyEnd where it ended before this call, or the offset of the promotion
+     * @throws IOException if not all records could be compared
+     */
+    long compare(long copyStart, long copyEnd, boolean promoted) throws IOException {
+        promotedAt = promoted ? OptionalLong.of(copyEnd) : OptionalLong.empty();
+        long sourceEnd = source.end();
+        if (sourceEnd < copyEnd) {
+            listener.onDifference(sourceEnd, "the source ends here, and the copy at offset " + copyEnd);
+        }
+        long until = Math.min(sourceEnd, copyEnd);
+        if (!promoted && !compacted) {
+            // Until the promotion, the copy drops only what the source has dropped.
+            firstOfSource(0, Math.min(copyStart, until))
+                    .ifPresent(offset -> listener.onDifference(
+                            offset, "the source has records from here on, and the copy begins at offset " + copyStart));
+        }
+        position = commonStart();
+        while (position < until) {
+            long from = position;
+            try {
+                merge(until);
+            } catch (OutOfRangeException e) {
+                long start = commonStart();
+                if (start <= from) {
+                    throw e;
+                }
+                if (start > position) {
+                    listener.onNote("retention removed the offsets " + position + " to " + (Math.min(start, until) - 1)
+                            + " before they were compared");
+                    position = start;
+                }
+            }
+            if (suspects.size() >= maxSuspects) {
+                settle();
+            }
+        }
+        settle();
+        if (sourceEnd > copyEnd) {
+            compareRest(copyEnd, sourceEnd, promoted);
+        }
+        return sourceEnd;
+    }
+
+    private void compareRest(long copyEnd, long sourceEnd, boolean promoted) throws IOException {
+        if (!promoted) {
+            listener.onNote("the offsets " + copyEnd + " to " + (sourceEnd - 1)
+                    + " were not copied yet when the command began");
+            return;
+        }
+        // Markers and aborted records also move the end. Records that retention has removed may have been real.
+        OptionalLong first = firstOfSource(copyEnd, sourceEnd);
+        if (first.isPresent() || source.start() > copyEnd) {
+            listener.onDifference(
+                    first.orElse(copyEnd),
+                    "the source has got records since the promotion, and ends at offset " + sourceEnd);
+        }
+    }
+
+    private long commonStart() throws IOException {
+        return Math.max(source.start(), copy.start());
+    }
+
+    /** Reads both sides in step, until the end or the limit of suspects. */
+    private void merge(long until) throws IOException {
+        try (Cursor originals = source.read(position, until);
+                Cursor copies = copy.read(position, until)) {
+            Entry original = originals.next();
+            Entry copied = copies.next();
+            while (suspects.size() < maxSuspects) {
+                if (original != null && copied != null && original.offset() == copied.offset()) {
+                    onBothSides(original, copied);
+                    original = originals.next();
+                    copied = copies.next();
+                } else if (original != null && (copied == null || original.offset() < copied.offset())) {
+                    onOneSide(original, /* atSource= */ true);
+                    original = originals.next();
+                } else if (copied != null) {
+                    onOneSide(copied, /* atSource= */ false);
+                    copied = copies.next();
+                } else {
+                    position = until;
+                    return;
+                }
+            }
+        }
+    }
+
+    private void onBothSides(Entry original, Entry copied) {
+        long offset = original.offset();
+        position = offset + 1;
+        listener.onCompared(offset);
+        clear(original);
+        if (original.timestampMillis() != copied.timestampMillis()) {
+            listener.onDifference(
+                    offset,
+                    "the timestamp is " + original.timestampMillis() + " at the source, and " + copied.timestampMillis()
+                            + " in the copy");
+        } else if (!Objects.equals(original.key(), copied.key())) {
+            listener.onDifference(offset, "the keys differ");
+        } else if (!Objects.equals(original.value(), copied.value())) {
+            listener.onDifference(offset, "the values differ");
+        } else if (!original.headers().equals(copied.headers())) {
+            listener.onDifference(offset, "the headers differ");
+        }
+    }
+
+    private void onOneSide(Entry record, boolean atSource) {
+        position = record.offset() + 1;
+        ByteBuffer key = record.key();
+        if (compacted && key != null) {
+            suspects.put(hash(key), new Suspect(record.offset(), atSource, record.value() == null));
+        } else {
+            listener.onDifference(record.offset(), "only " + nameOf(atSource) + " has this record");
+        }
+    }
+
+    /** Returns whether suspects remain. */
+    private boolean clear(Entry later) {
+        ByteBuffer key = later.key();
+        if (key != null && !suspects.isEmpty()) {
+            suspects.remove(hash(key));
+        }
+        return !suspects.isEmpty();
+    }
+
+    private void settle() throws IOException {
+        long sourceRead = position;
+        long copyRead = position;
+        for (int round = 0; round < MAX_READS_AHEAD && !suspects.isEmpty(); round++) {
+            long sourceEnd = source.end();
+            scan(source, sourceRead, sourceEnd, this::clear);
+            long copyEnd = copy.end();
+            scan(copy, copyRead, suspects.isEmpty() ? copyRead : copyEnd, this::clear);
+            if (sourceEnd <= sourceRead && copyEnd <= copyRead) {
+                break;
+            }
+            sourceRead = Math.max(sourceRead, sourceEnd);
+            copyRead = Math.max(copyRead, copyEnd);
+        }
+        if (suspects.isEmpty()) {
+            return;
+        }
+        // By the suspect's offset: the offset of the value that proves the difference.
+        NavigableMap<Long, Long> onSource = witnesses(/* atSource= */ true);
+        NavigableMap<Long, Long> onCopy = witnesses(/* atSource= */ false);
+        // Retention may have removed the record that would have cleared a suspect.
+        long start = commonStart();
+        boolean mayBeDeleted = !onSource.isEmpty() && hasHolesSincePromotion();
+        onSource.tailMap(start).forEach((suspect, value) -> {
+            if (mayBeDeleted && suspect.equals(value)) {
+                listener.onUndecided(
+                        suspect,
+                        "only the source has this record; its key may have been deleted here since the promotion");
+            } else {
+                report(suspect, value, /* atSource= */ true);
+            }
+        });
+        onCopy.tailMap(start).forEach((suspect, value) -> report(suspect, value, /* atSource= */ false));
+        suspects.clear();
+    }
+
+    private boolean hasHolesSincePromotion() throws IOException {
+        if (promotedAt.isEmpty()) {
+            return false;
+        }
+        long end = copy.end();
+        AtomicLong next = new AtomicLong(promotedAt.getAsLong());
+        scan(copy, next.get(), end, record -> next.compareAndSet(record.offset(), record.offset() + 1));
+        return next.get() < end;
+    }
+
+    /** Reads one side again, for its suspect values and for values that a tombstone of the other side has deleted. */
+    private NavigableMap<Long, Long> witnesses(boolean atSource) throws IOException {
+        Predicate<Suspect> concerns = suspect -> suspect.isTombstone() != (suspect.atSource() == atSource);
+        long from = Long.MAX_VALUE;
+        long until = 0;
+        for (Suspect suspect : suspects.values()) {
+            if (concerns.test(suspect)) {
+                from = Math.min(from, suspect.isTombstone() ? 0 : suspect.offset());
+                until = Math.max(until, suspect.offset() + 1);
+            }
+        }
+        NavigableMap<Long, Long> found = new TreeMap<>();
+        scan(atSource ? source : copy, from, until, record -> {
+            ByteBuffer key = record.key();
+            Suspect suspect = key == null ? null : suspects.get(hash(key));
+            if (suspect != null && concerns.test(suspect)) {
+                if (record.value() == null) {
+                    found.remove(suspect.offset());
+                } else if (suspect.isTombstone() || record.offset() == suspect.offset()) {
+                    found.put(suspect.offset(), record.offset());
+                }
+            }
+            return true;
+        });
+        return found;
+    }
+
+    private void report(long suspect, long value, boolean atSource) {
+        listener.onDifference(
+                suspect,
+                suspect == value
+                        ? "only " + nameOf(atSource) + " has this record, and no later one replaces it"
+                        : nameOf(atSource) + " lacks this tombstone, and keeps the key's value at offset " + value);
+    }
+
+    private OptionalLong firstOfSource(long from, long until) throws IOException {
+        List<Long> first = new ArrayList<>();
+        scan(source, from, until, record -> !first.add(record.offset()));
+        return first.stream().mapToLong(Long::longValue).findFirst();
+    }
+
+    /** Shows the kept records of a range to a visitor, as long as that returns true. */
+    private static void scan(PartitionRecords side, long from, long until, Predicate<Entry> visitor)
+            throws IOException {
+        long next = from < until ? Math.max(from, side.start()) : until;
+        while (next < until) {
+            long opened = next;
+            try (Cursor cursor = side.read(next, until)) {
+                for (Entry record = cursor.next(); record != null && visitor.test(record); record = cursor.next()) {
+                    next = record.offset() + 1;
+                }
+                return;
+            } catch (OutOfRangeException e) {
+                long start = side.start();
+                if (start <= opened) {
+                    throw e;
+                }
+                next = Math.max(next, start);
+            }
+        }
+    }
+
+    private KeyHash hash(ByteBuffer key) {
+        digest.update(key.duplicate());
+        ByteBuffer hash = ByteBuffer.wrap(digest.digest());
+        return new KeyHash(hash.getLong(), hash.getLong());
+    }
+
+    private static String nameOf(boolean atSource) {
+        return atSource ? "the source" : "the copy";
+    }
+}

@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/**
+ * How does an operator move topics here from Kafka, and prove that nothing differs?
+ *
+ * <p>Start with {@link io.quorate.cli.link.LinkVerb}.
+ */
+@NullMarked
+package io.quorate.cli.link;
+
+import org.jspecify.annotations.NullMarked;
