@@ -136,20 +136,18 @@ final class SimulatedFile {
         int end = Math.addExact(from, count);
         int dirtyFrom = Math.min(from, seenSize);
         SortedMap<Integer, Byte> overwritten = seenRot.subMap(from, end);
-        byte[] rotten = new byte[overwritten.size()];
-        int next = 0;
-        for (int at : overwritten.keySet()) {
-            rotten[next++] = seen.get(at);
-        }
-        seen.write(source, from, count);
-        // A sector is repaired if any of its rotten bytes changes. Writing the same bytes back repairs nothing.
+        // A sector is repaired if it changes up to one of its rotten bytes. An append writes all of those back, and
+        // repairs
+        // nothing. In a recycled file, a new byte may equal a rotten one by chance, but those before it then differ.
         BitSet mended = new BitSet();
-        next = 0;
-        for (int at : overwritten.keySet()) {
-            if (seen.get(at) != rotten[next++]) {
-                mended.set(at / SECTOR_BYTES);
+        for (int rotten : overwritten.keySet()) {
+            for (int at = Math.max(from, rotten / SECTOR_BYTES * SECTOR_BYTES); at <= rotten; at++) {
+                if (seen.get(at) != source.get(source.position() + at - from)) {
+                    mended.set(rotten / SECTOR_BYTES);
+                }
             }
         }
+        seen.write(source, from, count);
         overwritten.keySet().removeIf(at -> mended.get(at / SECTOR_BYTES));
         seenSize = Math.max(seenSize, end);
         unforced.set(dirtyFrom / SECTOR_BYTES, (end + SECTOR_BYTES - 1) / SECTOR_BYTES);

@@ -3,6 +3,7 @@ package io.quorate.sim.run;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.logstore.CorruptLogException;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.ClusterView.TopicView;
@@ -93,7 +94,11 @@ final class Convergence {
         // Fix the ends of the logs now: a batch whose writer has given up may still be appended later.
         Map<Long, LogEntry> settled = new HashMap<>();
         checker.oracles().forEach(oracle -> settled.put(oracle.groupId(), oracle.last()));
-        compareDisks(settled);
+        try {
+            compareDisks(settled);
+        } catch (CorruptLogException unrepaired) {
+            throw new Violation(Invariant.CONVERGENCE, "a log stays damaged: " + unrepaired.getMessage(), unrepaired);
+        }
         readEverythingAgain(settled, false);
         readEverythingAgain(settled, true);
         compareLowWatermarks();
