@@ -302,8 +302,10 @@ class ArchitectureTest {
                         "no other module uses it, or Kafka's classes",
                         noClasses().that().resideOutsideOfPackage(KAFKA).should(use(KAFKA, "org.apache.kafka.."))),
                 rule(
-                        "it uses only the lowest layer of kafka-clients, which changes least",
+                        "its server uses only the lowest layer of kafka-clients, which changes least",
                         noClasses()
+                                .that()
+                                .resideOutsideOfPackage("io.quorate.kafka.source")
                                 .should(use(resideInAnyPackage("org.apache.kafka..")
                                         .and(not(resideInAnyPackage(
                                                 "org.apache.kafka.common",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.wire;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
 
@@ -47,6 +48,21 @@ public enum Compression {
     /** The name in lower case, as flags and messages have it. */
     public String label() {
         return name().toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * Decompresses the records of a batch that no node has stored yet.
+     *
+     * @param records lie in an array
+     * @throws InvalidBatchException if they are malformed, or expand beyond {@link RecordBatch#MAX_UNCOMPRESSED_BYTES}
+     * @throws CodecUnavailableException if the library is missing or cannot run here
+     */
+    public ByteBuffer expand(ByteBuffer records) throws InvalidBatchException {
+        if (this == NONE) {
+            return records;
+        }
+        BoundedBytes plain = RecordBatch.expand(this, records.array(), records.arrayOffset() + records.position(), records.remaining());
+        return ByteBuffer.wrap(plain.array(), 0, plain.size());
     }
 
     /**

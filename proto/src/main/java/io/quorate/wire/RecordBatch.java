@@ -89,18 +89,23 @@ public final class RecordBatch {
         if (header.compression() == Compression.NONE) {
             return new RecordBatch(array, offset + headerBytes, offset + size, header, baseOffset, holes);
         }
-        Codec codec = Codecs.of(header.compression());
-        BoundedBytes records = new BoundedBytes(USUAL_RATIO * size, MAX_UNCOMPRESSED_BYTES);
+        BoundedBytes records = expand(header.compression(), array, offset + headerBytes, size - headerBytes);
+        Version2Header.checkCount(header, records.size());
+        return new RecordBatch(records.trimmed(), 0, records.size(), header, baseOffset, holes);
+    }
+
+    static BoundedBytes expand(Compression compression, byte[] array, int offset, int size) throws InvalidBatchException {
+        Codec codec = Codecs.of(compression);
+        BoundedBytes records = new BoundedBytes(USUAL_RATIO * (Version2Header.BYTES + size), MAX_UNCOMPRESSED_BYTES);
         try {
-            codec.decompress(array, offset + headerBytes, size - headerBytes, records);
+            codec.decompress(array, offset, size, records);
         } catch (IOException | RuntimeException malformed) {
             // The libraries report some malformed input with unchecked exceptions.
             throw new InvalidBatchException("the records of a batch cannot be decompressed with "
-                    + header.compression().label() + ": "
+                    + compression.label() + ": "
                     + Objects.requireNonNullElse(malformed.getMessage(), "they are malformed"));
         }
-        Version2Header.checkCount(header, records.size());
-        return new RecordBatch(records.trimmed(), 0, records.size(), header, baseOffset, holes);
+        return records;
     }
 
     public BatchHeader header() {

@@ -29,11 +29,6 @@ record Addresses(String host, int firstPort, int lastPort) {
                 .filter(parsed -> first >= 1 && first <= last && last <= 65_535);
     }
 
-    /** Writes an address as a list has it. */
-    static String textOf(String host, int port) {
-        return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
-    }
-
     boolean isSingle() {
         return firstPort == lastPort && !host.startsWith("*");
     }

@@ -69,7 +69,7 @@ public final class SourceFile {
         }
         settings.put(
                 CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG,
-                bootstrap.stream().map(one -> Addresses.textOf(one.host(), one.firstPort())).collect(joining(",")));
+                bootstrap().stream().map(Address::toString).collect(joining(",")));
         boolean hasLogin = readLogin();
         boolean hasTls = readTls(hasLogin);
         settings.put(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, (hasLogin ? "SASL_" : "") + (hasTls ? "SSL" : "PLAINTEXT"));
@@ -103,8 +103,8 @@ public final class SourceFile {
         return path.toString();
     }
 
-    List<Addresses> bootstrap() {
-        return bootstrap;
+    List<Address> bootstrap() {
+        return bootstrap.stream().map(one -> new Address(one.host(), one.firstPort())).toList();
     }
 
     /** Whether all files still have the bytes that were read. */

@@ -358,6 +358,11 @@ public final class ConfigKeys {
     static final ConfigKey<Path> SCHEMAS_CA_FILE = derived(
             "schemas.ca_file", file(), "The authorities of that registry's certificate. Default: the public ones.");
 
+    static final ConfigKey<Path> LINK_SOURCES_DIR = derived(
+            "links.sources_dir",
+            directory(),
+            "The directory with a [file for each source](link-sources.md) of links. A change of those files needs no restart."
+                    + " Default: none, so this node calls no source.");
     static final ConfigKey<HostPort> METRICS_LISTEN = derived(
             "metrics.listen",
             hostPort(),
@@ -540,6 +545,7 @@ public final class ConfigKeys {
             SCHEMAS_REGISTRY,
             SCHEMAS_LOGIN_FILE,
             SCHEMAS_CA_FILE,
+            LINK_SOURCES_DIR,
             METRICS_LISTEN,
             TRACES_ENDPOINT,
             TRACES_MAX_PER_SECOND,

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.source;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.quorate.kafka.source.Connections.Kind;
+import io.quorate.kafka.source.Connections.Route;
+import io.quorate.node.links.source.SourceCalls.Cluster;
+import io.quorate.node.links.source.SourceCalls.Leader;
+import io.quorate.node.links.source.SourceCalls.Topic;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
+
+/** Asks any broker about the source and its topics, for one call. Source's thread only. */
+record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNanos) {
+    /** A silent broker leaves time for the next ones. */
+    private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(12);
+
+    /** The settings of a topic take about 2 KB. */
+    private static final int TOPICS_PER_REQUEST = 500;
+
+    record Description(Cluster cluster, Set<Integer> brokers, Address describer) {}
+
+    CompletableFuture<Description> describe(Optional<Set<String>> topics) {
+        return describe(topics, brokers.describers(connections.file()), brokers.lossesSoFar());
+    }
+
+    private CompletableFuture<Description> describe(Optional<Set<String>> topics, List<Address> addresses, IntToLongFunction losses) {
+        Address address = addresses.get(0);
+        MetadataRequestData request = new MetadataRequestData()
+                .setAllowAutoTopicCreation(false)
+                .setTopics(topics.map(names -> names.stream().map(name -> new MetadataRequestTopic().setName(name)).toList()).orElse(null));
+        long now = System.nanoTime();
+        return connections
+                .send(
+                        new Route(address, Kind.SHORT, Optional.empty()),
+                        new MetadataRequest.Builder(request),
+                        Connections.MAX_ANSWER_BYTES,
+                        now + Math.min(ATTEMPT_NANOS, deadlineNanos - now))
+                .handle((response, failure) -> {
+                    if (failure == null) {
+                        return completedFuture(read((MetadataResponseData) response.data(), topics, address, losses));
+                    }
+                    brokers.onNoDescription(address);
+                    // The other brokers would repeat these answers, and may count the wrong passwords.
+                    boolean isFinal = failure instanceof Connections.LoginException || failure instanceof Connections.TooLargeException;
+                    return isFinal || addresses.size() == 1 || System.nanoTime() - deadlineNanos >= 0
+                            ? CompletableFuture.<Description>failedFuture(failure)
+                            : describe(topics, addresses.subList(1, addresses.size()), losses);
+                })
+                .thenCompose(next -> next);
+    }
+
+    private Description read(MetadataResponseData response, Optional<Set<String>> asked, Address describer, IntToLongFunction losses) {
+        if (response.errorCode() != Errors.NONE.code() || response.clusterId() == null || response.brokers().isEmpty()) {
+            // A broker that has just started knows no topic either.
+            brokers.onNoDescription(describer);
+            throw RefusedException.unavailable("the broker at " + describer + " does not know its cluster; wait until it has started");
+        }
+        Map<Integer, Address> addresses = new TreeMap<>();
+        response.brokers().forEach(broker -> addresses.put(broker.nodeId(), new Address(broker.host(), broker.port())));
+        brokers.learn(response.clusterId(), addresses, describer);
+        Map<String, Topic> topics = new TreeMap<>();
+        Set<String> unanswered = new TreeSet<>(asked.orElse(Set.of()));
+        for (MetadataResponseTopic topic : response.topics()) {
+            unanswered.remove(topic.name());
+            if (topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+                RefusedException.check(topic.errorCode(), "Describe", "topic " + topic.name());
+                String id = topic.topicId().equals(Uuid.ZERO_UUID) ? "" : topic.topicId().toString();
+                topics.put(topic.name(), new Topic(topic.name(), id, topic.isInternal(), leadersOf(topic, addresses.keySet(), losses)));
+            }
+        }
+        requireNone(unanswered);
+        return new Description(new Cluster(response.clusterId(), topics), addresses.keySet(), describer);
+    }
+
+    private static List<Leader> leadersOf(MetadataResponseTopic topic, Set<Integer> listed, IntToLongFunction losses) {
+        Map<Integer, Leader> leaders = new TreeMap<>();
+        for (MetadataResponsePartition partition : topic.partitions()) {
+            int broker = listed.contains(partition.leaderId()) ? partition.leaderId() : -1;
+            leaders.put(partition.partitionIndex(), new Leader(broker, partition.leaderEpoch(), losses.applyAsLong(broker)));
+        }
+        if (leaders.isEmpty() || !IntStream.range(0, leaders.size()).allMatch(leaders::containsKey)) {
+            throw RefusedException.unavailable("the source lists only some partitions of topic " + topic.name() + "; wait until it has created all");
+        }
+        return List.copyOf(leaders.values());
+    }
+
+    CompletableFuture<Map<String, Map<String, String>>> readSettings(Set<String> topics) {
+        return describe(Optional.of(Set.of())).thenCompose(source -> {
+            Route route = new Route(source.describer(), Kind.SHORT, Optional.of(source.cluster().id()));
+            Map<String, Map<String, String>> settings = new TreeMap<>();
+            AnswerSize size = new AnswerSize("the settings of the topics");
+            return Requests.all(Requests.split(List.copyOf(topics), TOPICS_PER_REQUEST), some -> connections
+                            .send(route, settingsRequest(some), Connections.MAX_ANSWER_BYTES, deadlineNanos)
+                            .thenAccept(response -> ((DescribeConfigsResponseData) response.data())
+                                    .results()
+                                    .forEach(result -> settings.put(result.resourceName(), settingsOf(result, size)))))
+                    .thenApply(done -> {
+                        requireNone(topics.stream().filter(topic -> !settings.containsKey(topic)).toList());
+                        return settings;
+                    });
+        });
+    }
+
+    private static DescribeConfigsRequest.Builder settingsRequest(List<String> topics) {
+        return new DescribeConfigsRequest.Builder(new DescribeConfigsRequestData()
+                .setResources(topics.stream()
+                        .map(topic -> new DescribeConfigsResource()
+                                .setResourceType(ConfigResource.Type.TOPIC.id())
+                                .setResourceName(topic)
+                                .setConfigurationKeys(null))
+                        .toList()));
+    }
+
+    private static Map<String, String> settingsOf(DescribeConfigsResult result, AnswerSize size) {
+        RefusedException.check(result.errorCode(), "DescribeConfigs", "topic " + result.resourceName());
+        Map<String, String> values = new TreeMap<>();
+        result.configs().stream().filter(setting -> setting.value() != null).forEach(setting -> {
+            size.add(setting.value());
+            // All topics have the same few names.
+            values.put(setting.name().intern(), setting.value());
+        });
+        return values;
+    }
+
+    private static void requireNone(Collection<String> unanswered) {
+        if (!unanswered.isEmpty()) {
+            throw RefusedException.unavailable("the source's answer lacks topic " + unanswered.iterator().next() + "; check its brokers");
+        }
+    }
+}
