@@ -198,6 +198,13 @@ class SurroundingsTest {
                         triedBy("cli", "SchemaVerbsTest", "refusals"),
                         NEVER_WRITTEN,
                         NO_AMOUNT),
+                new Row(
+                        "the files of the sources of links",
+                        List.of("links.sources_dir"),
+                        triedBy("cluster-tests", "QuorateSourceTest", "followsFile"),
+                        triedBy("cluster-tests", "QuorateSourceTest", "followsFile"),
+                        NEVER_WRITTEN,
+                        NO_AMOUNT),
                 new Row("the collector of traces", List.of("traces.endpoint"), noSpans, noSpans, NO_RIGHTS, NO_AMOUNT));
     }
 
