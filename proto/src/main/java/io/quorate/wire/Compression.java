@@ -61,7 +61,8 @@ public enum Compression {
         if (this == NONE) {
             return records;
         }
-        BoundedBytes plain = RecordBatch.expand(this, records.array(), records.arrayOffset() + records.position(), records.remaining());
+        BoundedBytes plain = RecordBatch.expand(
+                this, records.array(), records.arrayOffset() + records.position(), records.remaining());
         return ByteBuffer.wrap(plain.array(), 0, plain.size());
     }
 

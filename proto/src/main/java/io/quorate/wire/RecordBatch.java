@@ -94,7 +94,8 @@ public final class RecordBatch {
         return new RecordBatch(records.trimmed(), 0, records.size(), header, baseOffset, holes);
     }
 
-    static BoundedBytes expand(Compression compression, byte[] array, int offset, int size) throws InvalidBatchException {
+    static BoundedBytes expand(Compression compression, byte[] array, int offset, int size)
+            throws InvalidBatchException {
         Codec codec = Codecs.of(compression);
         BoundedBytes records = new BoundedBytes(USUAL_RATIO * (Version2Header.BYTES + size), MAX_UNCOMPRESSED_BYTES);
         try {

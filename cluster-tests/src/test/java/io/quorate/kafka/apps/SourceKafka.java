@@ -54,7 +54,9 @@ public final class SourceKafka implements AutoCloseable {
             broker.awaitListening();
             Await.until("Kafka has the link's user", Await.HANG, () -> {
                 ScramCredentialInfo scram = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096);
-                admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(USER, scram, PASSWORD))).all().get();
+                admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(USER, scram, PASSWORD)))
+                        .all()
+                        .get();
                 return admin.describeUserScramCredentials().users().get().contains(USER);
             });
         } catch (AssertionError | RuntimeException failure) {
@@ -74,17 +76,28 @@ public final class SourceKafka implements AutoCloseable {
     /** Writes the file of this source. */
     public Path writeFile(Path sourcesDirectory, String name) throws IOException {
         String text = hasLogin
-                ? String.join("\n", "bootstrap.servers=" + broker.saslAddress(), "tls=false", "sasl.mechanism=SCRAM-SHA-256", "sasl.user=" + USER, "sasl.password=" + PASSWORD)
+                ? String.join(
+                        "\n",
+                        "bootstrap.servers=" + broker.saslAddress(),
+                        "tls=false",
+                        "sasl.mechanism=SCRAM-SHA-256",
+                        "sasl.user=" + USER,
+                        "sasl.password=" + PASSWORD)
                 : "bootstrap.servers=" + broker.address();
         return Files.writeString(sourcesDirectory.resolve(name + ".properties"), text);
     }
 
     /** Gives the link's user a right, and waits until the broker has it. The name may be {@code *}. */
-    public void allow(AclOperation operation, ResourceType type, String name) throws InterruptedException, ExecutionException {
+    public void allow(AclOperation operation, ResourceType type, String name)
+            throws InterruptedException, ExecutionException {
         AclBinding rule = new AclBinding(
-                new ResourcePattern(type, name, PatternType.LITERAL), new AccessControlEntry("User:" + USER, "*", operation, AclPermissionType.ALLOW));
+                new ResourcePattern(type, name, PatternType.LITERAL),
+                new AccessControlEntry("User:" + USER, "*", operation, AclPermissionType.ALLOW));
         admin.createAcls(List.of(rule)).all().get();
-        Await.until("Kafka has " + rule, Await.HANG, () -> !admin.describeAcls(rule.toFilter()).values().get().isEmpty());
+        Await.until(
+                "Kafka has " + rule,
+                Await.HANG,
+                () -> !admin.describeAcls(rule.toFilter()).values().get().isEmpty());
     }
 
     @Override

@@ -81,6 +81,7 @@ class KafkaSourceTest {
         Await.until("the link logs in", Await.HANG, () -> value(source.describe()) != null);
         kafka.allow(AclOperation.DESCRIBE, ResourceType.GROUP, "*");
         create("any", 1, Map.of());
+        // Only a new Kafka lacks the topic of offsets.
         assertRefused(Reason.PERMISSION_DENIED, "Describe on topic __consumer_offsets", source.groups("any"));
         kafka.allow(AclOperation.DESCRIBE, ResourceType.TOPIC, "__consumer_offsets");
         assertEquals(List.of(), value(source.groups("any")));
@@ -93,17 +94,31 @@ class KafkaSourceTest {
     }
 
     @Test
-    @DisplayName("get the records that a consumer gets, with each codec, aborts, an open transaction and after the cleaner")
+    @DisplayName(
+            "get the records that a consumer gets, with each codec, aborts, an open transaction and after the cleaner")
     void records() throws Exception {
-        create("changes", 1, Map.of("cleanup.policy", "compact", "segment.ms", "100", "min.cleanable.dirty.ratio", "0", "min.compaction.lag.ms", "86400000"));
+        create(
+                "changes",
+                1,
+                Map.of(
+                        "cleanup.policy",
+                        "compact",
+                        "segment.ms",
+                        "100",
+                        "min.cleanable.dirty.ratio",
+                        "0",
+                        "min.compaction.lag.ms",
+                        "86400000"));
         Random random = new Random(1);
         for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
-            try (KafkaProducer<String, String> producer = producer(Map.of("transactional.id", codec, "compression.type", codec, "linger.ms", 1000))) {
+            try (KafkaProducer<String, String> producer =
+                    producer(Map.of("transactional.id", codec, "compression.type", codec, "linger.ms", 1000))) {
                 producer.initTransactions();
                 for (int round = 0; round < 4; round++) {
                     producer.beginTransaction();
                     for (int i = 0; i < 10; i++) {
-                        producer.send(new ProducerRecord<>("changes", "k" + random.nextInt(60), random.nextInt(5) == 0 ? null : codec + i));
+                        producer.send(new ProducerRecord<>(
+                                "changes", "k" + random.nextInt(60), random.nextInt(5) == 0 ? null : codec + i));
                     }
                     producer.flush();
                     if (round == 1) {
@@ -115,11 +130,14 @@ class KafkaSourceTest {
             }
         }
         Target target = source.target("changes", 0);
-        Await.until("all markers are written", Await.HANG, () -> value(source.ends(target)).equals(new Ends(0, 220, 220)));
-        try (KafkaProducer<String, String> open = producer(Map.of("transactional.id", "open", "transaction.timeout.ms", 600_000))) {
+        Await.until("all markers are written", Await.HANG, () -> value(source.ends(target))
+                .equals(new Ends(0, 220, 220)));
+        try (KafkaProducer<String, String> open =
+                producer(Map.of("transactional.id", "open", "transaction.timeout.ms", 600_000))) {
             open.initTransactions();
             open.beginTransaction();
-            open.send(new ProducerRecord<>("changes", 0, System.currentTimeMillis() + 1000, "open", "undecided")).get();
+            open.send(new ProducerRecord<>("changes", 0, System.currentTimeMillis() + 1000, "open", "undecided"))
+                    .get();
 
             assertEquals(new Ends(0, 220, 221), value(source.ends(target)));
             assertEquals(new Fetched(new Ends(0, 220, 221), List.of()), value(source.fetch(target, 220)));
@@ -127,8 +145,17 @@ class KafkaSourceTest {
             assertEquals(consumed("changes", 3), source.values(target, 3, 220));
 
             ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "changes");
-            kafka.admin().incrementalAlterConfigs(Map.of(topic, List.of(new AlterConfigOp(new ConfigEntry("min.compaction.lag.ms", "0"), AlterConfigOp.OpType.SET)))).all().get();
-            Await.slowly("the cleaner leaves one record for each key", Await.HANG, () -> consumed("changes", 0).size() <= 60);
+            kafka.admin()
+                    .incrementalAlterConfigs(Map.of(
+                            topic,
+                            List.of(new AlterConfigOp(
+                                    new ConfigEntry("min.compaction.lag.ms", "0"), AlterConfigOp.OpType.SET))))
+                    .all()
+                    .get();
+            Await.slowly(
+                    "the cleaner leaves one record for each key",
+                    Await.HANG,
+                    () -> consumed("changes", 0).size() <= 60);
             assertEquals(consumed("changes", 0), source.values(target, 0, 220));
             open.abortTransaction();
         }
@@ -141,10 +168,16 @@ class KafkaSourceTest {
         try (KafkaProducer<String, String> producer = producer(Map.of())) {
             IntStream.range(0, 5).forEach(i -> producer.send(new ProducerRecord<>("trimmed", "v" + i)));
         }
-        kafka.admin().deleteRecords(Map.of(new TopicPartition("trimmed", 0), RecordsToDelete.beforeOffset(2))).all().get();
+        kafka.admin()
+                .deleteRecords(Map.of(new TopicPartition("trimmed", 0), RecordsToDelete.beforeOffset(2)))
+                .all()
+                .get();
         Target target = source.target("trimmed", 0);
         Leader leader = target.leader();
-        Target other = new Target(target.partition(), target.topicId(), new Leader(leader.broker(), leader.epoch() + 1, leader.lostConnections()));
+        Target other = new Target(
+                target.partition(),
+                target.topicId(),
+                new Leader(leader.broker(), leader.epoch() + 1, leader.lostConnections()));
 
         assertEquals(new Ends(2, 5, 5), value(source.ends(target)));
         assertEquals(new EpochEnd(leader.epoch(), 5), value(source.epochEnd(target, leader.epoch())));
@@ -157,7 +190,8 @@ class KafkaSourceTest {
         assertRefused(Reason.PERMISSION_DENIED, "DescribeConfigs on topic trimmed", source.settings("trimmed"));
         kafka.allow(AclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, "trimmed");
         Map<String, String> settings = value(source.settings("trimmed")).get("trimmed");
-        assertEquals(List.of("123456789", "delete"), List.of(settings.get("retention.ms"), settings.get("cleanup.policy")));
+        assertEquals(
+                List.of("123456789", "delete"), List.of(settings.get("retention.ms"), settings.get("cleanup.policy")));
 
         kafka.allow(AclOperation.ALL, ResourceType.TOPIC, "missing");
         assertEquals(Map.of(), value(source.describe("missing")).topics());
@@ -169,17 +203,27 @@ class KafkaSourceTest {
     void largeBatch() throws Exception {
         create("large", 5, Map.of("max.message.bytes", "30000000"));
         try (KafkaProducer<String, String> producer = producer(Map.of("max.request.size", 30_000_000))) {
-            producer.send(new ProducerRecord<>("large", 3, "k", "x".repeat(20 << 20))).get();
-            producer.send(new ProducerRecord<>("large", 4, "k", "x".repeat(15 << 20))).get();
+            producer.send(new ProducerRecord<>("large", 3, "k", "x".repeat(20 << 20)))
+                    .get();
+            producer.send(new ProducerRecord<>("large", 4, "k", "x".repeat(15 << 20)))
+                    .get();
         }
         Map<Target, Long> offsets = new LinkedHashMap<>();
         IntStream.range(0, 5).forEach(number -> offsets.put(source.target("large", number), 0L));
 
         Map<Partition, Result<Fetched>> answers = await(answer -> source.calls.fetch(offsets, 1000, 0, answer));
 
-        offsets.keySet().stream().map(Target::partition).forEach(partition -> assertRefused(
-                partition.number() == 3 ? Reason.RECORD_TOO_LARGE : Reason.SOURCE_UNAVAILABLE, partition.toString(), answers.get(partition)));
-        assertEquals(1, value(source.fetch(List.copyOf(offsets.keySet()).get(4), 0)).pieces().size());
+        offsets.keySet().stream()
+                .map(Target::partition)
+                .forEach(partition -> assertRefused(
+                        partition.number() == 3 ? Reason.RECORD_TOO_LARGE : Reason.SOURCE_UNAVAILABLE,
+                        partition.toString(),
+                        answers.get(partition)));
+        assertEquals(
+                1,
+                value(source.fetch(List.copyOf(offsets.keySet()).get(4), 0))
+                        .pieces()
+                        .size());
     }
 
     @Test
@@ -187,13 +231,19 @@ class KafkaSourceTest {
     void groups() throws Exception {
         create("busy", 2, Map.of());
         TopicPartition partition = new TopicPartition("busy", 1);
-        kafka.admin().alterConsumerGroupOffsets("elsewhere", Map.of(new TopicPartition("any", 0), new OffsetAndMetadata(0))).all().get();
+        kafka.admin()
+                .alterConsumerGroupOffsets("elsewhere", Map.of(new TopicPartition("any", 0), new OffsetAndMetadata(0)))
+                .all()
+                .get();
         Map<String, Group> expected = new TreeMap<>();
         for (int from = 0; from < 2000; from += 100) {
             List<KafkaFuture<Void>> commits = new ArrayList<>();
             for (int i = from; i < from + 100; i++) {
-                commits.add(kafka.admin().alterConsumerGroupOffsets("g" + i, Map.of(partition, new OffsetAndMetadata(i, "é" + i))).all());
-                expected.put("g" + i, new Group("g" + i, false, Map.of(new Partition("busy", 1), new Position(i, "é" + i))));
+                commits.add(kafka.admin()
+                        .alterConsumerGroupOffsets("g" + i, Map.of(partition, new OffsetAndMetadata(i, "é" + i)))
+                        .all());
+                expected.put(
+                        "g" + i, new Group("g" + i, false, Map.of(new Partition("busy", 1), new Position(i, "é" + i))));
             }
             KafkaFuture.allOf(commits.toArray(KafkaFuture<?>[]::new)).get();
         }
@@ -207,7 +257,9 @@ class KafkaSourceTest {
             producer.sendOffsetsToTransaction(Map.of(partition, new OffsetAndMetadata(99)), consumer.groupMetadata());
 
             assertRefused(Reason.SOURCE_UNAVAILABLE, "staged an offset of group g7", source.groups("busy"));
-            assertEquals(List.of("elsewhere"), value(source.groups("any")).stream().map(Group::name).toList());
+            assertEquals(
+                    List.of("elsewhere"),
+                    value(source.groups("any")).stream().map(Group::name).toList());
             producer.abortTransaction();
         }
     }
@@ -217,14 +269,23 @@ class KafkaSourceTest {
     @DisplayName("see whether a group has members")
     void members(String protocol) throws Exception {
         create(protocol, 1, Map.of());
-        try (KafkaConsumer<String, String> consumer = consumer(Map.of("group.id", protocol, "group.protocol", protocol))) {
+        try (KafkaConsumer<String, String> consumer =
+                consumer(Map.of("group.id", protocol, "group.protocol", protocol))) {
             consumer.subscribe(List.of(protocol));
-            Await.until("the member has its partition", Await.HANG, () -> consumer.poll(Duration.ofMillis(100)).isEmpty() && !consumer.assignment().isEmpty());
+            Await.until(
+                    "the member has its partition",
+                    Await.HANG,
+                    () -> consumer.poll(Duration.ofMillis(100)).isEmpty()
+                            && !consumer.assignment().isEmpty());
             consumer.commitSync(Map.of(new TopicPartition(protocol, 0), new OffsetAndMetadata(0)));
 
-            Await.until("the group has a member", Await.HANG, () -> value(source.groups(protocol)).get(0).hasMembers());
+            Await.until("the group has a member", Await.HANG, () -> value(source.groups(protocol))
+                    .get(0)
+                    .hasMembers());
         }
-        Await.until("the group is empty", Await.HANG, () -> !value(source.groups(protocol)).get(0).hasMembers());
+        Await.until("the group is empty", Await.HANG, () -> !value(source.groups(protocol))
+                .get(0)
+                .hasMembers());
     }
 
     @Test
@@ -232,17 +293,27 @@ class KafkaSourceTest {
     void shareGroups() throws Exception {
         create("jobs", 1, Map.of());
         try (KafkaShareConsumer<String, String> worker = new KafkaShareConsumer<>(
-                Map.of("bootstrap.servers", kafka.address(), "group.id", "workers"), new StringDeserializer(), new StringDeserializer())) {
+                Map.of("bootstrap.servers", kafka.address(), "group.id", "workers"),
+                new StringDeserializer(),
+                new StringDeserializer())) {
             worker.subscribe(List.of("jobs"));
-            Await.until("Kafka lists the share group", Await.HANG, () -> worker.poll(Duration.ofMillis(100)).isEmpty()
-                    && kafka.admin().listGroups().all().get().stream().anyMatch(group -> group.groupId().equals("workers")));
+            Await.until(
+                    "Kafka lists the share group",
+                    Await.HANG,
+                    () -> worker.poll(Duration.ofMillis(100)).isEmpty()
+                            && kafka.admin().listGroups().all().get().stream()
+                                    .anyMatch(group -> group.groupId().equals("workers")));
 
-            Await.until("no group has an offset", Await.HANG, () -> value(source.groups("jobs")).isEmpty());
+            Await.until("no group has an offset", Await.HANG, () -> value(source.groups("jobs"))
+                    .isEmpty());
         }
     }
 
     private static void create(String topic, int partitions, Map<String, String> settings) throws Exception {
-        kafka.admin().createTopics(List.of(new NewTopic(topic, partitions, (short) 1).configs(settings))).all().get();
+        kafka.admin()
+                .createTopics(List.of(new NewTopic(topic, partitions, (short) 1).configs(settings)))
+                .all()
+                .get();
         kafka.allow(AclOperation.READ, ResourceType.TOPIC, topic);
     }
 
@@ -250,12 +321,14 @@ class KafkaSourceTest {
     private static Map<Long, String> consumed(String topic, long from) {
         Map<Long, String> values = new TreeMap<>();
         TopicPartition partition = new TopicPartition(topic, 0);
-        try (KafkaConsumer<String, String> consumer = consumer(Map.of("isolation.level", "read_committed", "fetch.max.wait.ms", 10))) {
+        try (KafkaConsumer<String, String> consumer =
+                consumer(Map.of("isolation.level", "read_committed", "fetch.max.wait.ms", 10))) {
             consumer.assign(List.of(partition));
             consumer.seek(partition, from);
             long end = consumer.endOffsets(List.of(partition)).get(partition);
             Await.until("the consumer has all", Await.HANG, () -> {
-                consumer.poll(Duration.ofMillis(100)).forEach(record -> values.put(record.offset(), record.timestamp() + " " + record.value()));
+                consumer.poll(Duration.ofMillis(100))
+                        .forEach(record -> values.put(record.offset(), record.timestamp() + " " + record.value()));
                 return consumer.position(partition) >= end;
             });
         }

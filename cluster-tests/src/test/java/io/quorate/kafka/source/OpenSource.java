@@ -55,7 +55,9 @@ final class OpenSource implements AutoCloseable {
     }
 
     static void assertRefused(Reason reason, String text, Result<?> result) {
-        assertTrue(result.isRefusedAs(reason) && result.toString().contains(text), () -> reason + " with \"" + text + "\" is not " + result);
+        assertTrue(
+                result.isRefusedAs(reason) && result.toString().contains(text),
+                () -> reason + " with \"" + text + "\" is not " + result);
     }
 
     Result<Cluster> describe(String... topics) {
@@ -74,19 +76,27 @@ final class OpenSource implements AutoCloseable {
 
     static Target targetIn(Cluster cluster, String topic, int number) {
         Topic described = cluster.topics().get(topic);
-        return new Target(new Partition(topic, number), described.id(), described.partitions().get(number));
+        return new Target(
+                new Partition(topic, number),
+                described.id(),
+                described.partitions().get(number));
     }
 
     Result<Ends> ends(Target target) {
-        return OpenSource.<Map<Partition, Result<Ends>>>await(answer -> calls.findEnds(List.of(target), answer)).get(target.partition());
+        return OpenSource.<Map<Partition, Result<Ends>>>await(answer -> calls.findEnds(List.of(target), answer))
+                .get(target.partition());
     }
 
     Result<EpochEnd> epochEnd(Target target, int epoch) {
-        return OpenSource.<Map<Partition, Result<EpochEnd>>>await(answer -> calls.findEpochEnds(Map.of(target, epoch), answer)).get(target.partition());
+        return OpenSource.<Map<Partition, Result<EpochEnd>>>await(
+                        answer -> calls.findEpochEnds(Map.of(target, epoch), answer))
+                .get(target.partition());
     }
 
     Result<Fetched> fetch(Target target, long offset) {
-        return OpenSource.<Map<Partition, Result<Fetched>>>await(answer -> calls.fetch(Map.of(target, offset), 2000, 100, answer)).get(target.partition());
+        return OpenSource.<Map<Partition, Result<Fetched>>>await(
+                        answer -> calls.fetch(Map.of(target, offset), 2000, 100, answer))
+                .get(target.partition());
     }
 
     Result<Map<String, Map<String, String>>> settings(String... topics) {
@@ -108,7 +118,11 @@ final class OpenSource implements AutoCloseable {
                 offset = piece.nextOffset();
                 if (piece.batch().isPresent()) {
                     for (RecordCursor record = piece.batch().get().open().cursor(); record.next(); ) {
-                        values.put(record.offset(), record.hasValue() ? record.timestamp() + " " + new String(record.value(), UTF_8) : record.timestamp() + " null");
+                        values.put(
+                                record.offset(),
+                                record.hasValue()
+                                        ? record.timestamp() + " " + new String(record.value(), UTF_8)
+                                        : record.timestamp() + " null");
                     }
                 }
             }

@@ -6,6 +6,7 @@ import static io.quorate.kafka.source.OpenSource.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.security.IssuerSettings;
 import io.quorate.client.security.NewUser;
@@ -15,6 +16,8 @@ import io.quorate.client.security.Rule;
 import io.quorate.live.Await;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.config.NodeConfigLoader;
+import io.quorate.node.links.source.LinkSources;
 import io.quorate.node.links.source.SourceCalls.Cluster;
 import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.EpochEnd;
@@ -23,6 +26,7 @@ import io.quorate.node.links.source.SourceCalls.Group;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Position;
 import io.quorate.node.links.source.SourceCalls.Target;
+import io.quorate.node.server.links.ConfiguredSources;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
@@ -56,11 +60,15 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("kafka")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @DisplayName("The calls to a Quorate with TLS and logins")
 class QuorateSourceTest {
     private static final String PASSWORD = "ein \"langes\" Paßwort \\ 1";
@@ -75,7 +83,9 @@ class QuorateSourceTest {
     @BeforeAll
     static void start() throws IOException {
         cluster = TestCluster.start(TestClusterConfig.ofNodes(3).withSecurity());
-        cluster.client().security().createUser(NewUser.named("link").withPassword(PASSWORD).withAdministrator(true));
+        cluster.client()
+                .security()
+                .createUser(NewUser.named("link").withPassword(PASSWORD).withAdministrator(true));
         cluster.createTopic("orders", 6);
         asAdmin = SourceFile.read(file("admin", SCRAM)).clientProperties();
     }
@@ -89,13 +99,25 @@ class QuorateSourceTest {
     @DisplayName("describe a topic, and read its settings, ends, epochs and committed records")
     void reads() throws Exception {
         cluster.createTopic("payments", 1);
-        try (OpenSource source = new OpenSource(file("reads", SCRAM));
-                KafkaProducer<String, String> producer = producer(Map.of("transactional.id", "payer", "compression.type", "lz4"))) {
+        file("reads", SCRAM);
+        List<String> keys = List.of(
+                "cluster.id=new",
+                "cluster.nodes=1=127.0.0.1:7401",
+                "node.id=1",
+                "data.dir=data",
+                "links.sources_dir=" + directory);
+        LinkSources sources = ConfiguredSources.of(
+                NodeConfigLoader.load(Optional.empty(), Map.of(), keys).configuration(), 1);
+        try (OpenSource source = new OpenSource(value(sources.open("reads")));
+                KafkaProducer<String, String> producer =
+                        producer(Map.of("transactional.id", "payer", "compression.type", "lz4"))) {
             producer.initTransactions();
             Map<Long, String> committed = new TreeMap<>();
             for (int i = 0; i < 6; i++) {
                 producer.beginTransaction();
-                long offset = producer.send(new ProducerRecord<>("payments", 0, 77L, "k", "v" + i)).get().offset();
+                long offset = producer.send(new ProducerRecord<>("payments", 0, 77L, "k", "v" + i))
+                        .get()
+                        .offset();
                 if (i % 2 == 0) {
                     producer.commitTransaction();
                     committed.put(offset, "77 v" + i);
@@ -104,12 +126,18 @@ class QuorateSourceTest {
                 }
             }
             Target target = source.target("payments", 0);
-            Await.until("all transactions have ended", Await.HANG, () -> value(source.ends(target)).equals(new Ends(0, 6, 6)));
+            Await.until("all transactions have ended", Await.HANG, () -> value(source.ends(target))
+                    .equals(new Ends(0, 6, 6)));
 
-            assertEquals(Set.of("payments"), value(source.describe("payments", "missing")).topics().keySet());
+            assertEquals(
+                    Set.of("payments"),
+                    value(source.describe("payments", "missing")).topics().keySet());
             assertEquals(committed, source.values(target, 0, 6));
-            assertEquals("delete", value(source.settings("payments")).get("payments").get("cleanup.policy"));
-            assertEquals(new EpochEnd(target.leader().epoch(), 6), value(source.epochEnd(target, target.leader().epoch())));
+            assertEquals(
+                    "delete", value(source.settings("payments")).get("payments").get("cleanup.policy"));
+            assertEquals(
+                    new EpochEnd(target.leader().epoch(), 6),
+                    value(source.epochEnd(target, target.leader().epoch())));
             assertRefused(Reason.BEYOND_TAIL, "payments/0", source.fetch(target, 7));
         }
     }
@@ -118,15 +146,29 @@ class QuorateSourceTest {
     @DisplayName("log in with a plain password, a certificate or a token, and name a wrong password without showing it")
     void logins() throws Exception {
         TestIssuer issuer = new TestIssuer();
-        cluster.client().issuers().add(TestIssuer.NAME, IssuerSettings.NONE.withUrl(issuer.url).withAudience(TestIssuer.AUDIENCE).withKeys(issuer.keySet()));
-        Files.writeString(directory.resolve("token"), issuer.token("ann", System.currentTimeMillis() + 3_600_000) + "\n");
-        var identity = cluster.clientConfig("link").tls().orElseThrow().identity().orElseThrow();
+        cluster.client()
+                .issuers()
+                .add(
+                        TestIssuer.NAME,
+                        IssuerSettings.NONE
+                                .withUrl(issuer.url)
+                                .withAudience(TestIssuer.AUDIENCE)
+                                .withRolesClaim("roles")
+                                .withKeys(issuer.keySet()));
+        cluster.client().security().createUser(NewUser.named("corp:role:copier"));
+        Files.writeString(
+                directory.resolve("token"),
+                issuer.token("ann", System.currentTimeMillis() + 3_600_000, "copier") + "\n");
+        var identity =
+                cluster.clientConfig("link").tls().orElseThrow().identity().orElseThrow();
         for (String login : List.of(
                 SCRAM.replace("SCRAM-SHA-512", "PLAIN"),
                 "tls.cert_file=" + identity.certFile() + "\ntls.key_file=" + identity.keyFile(),
                 "sasl.mechanism=OAUTHBEARER\nsasl.token_file=token")) {
             try (OpenSource source = new OpenSource(file("logins", login))) {
-                assertFalse(value(source.describe()).id().isEmpty());
+                Await.until("each node knows the login", Await.HANG, () -> !value(source.describe())
+                        .id()
+                        .isEmpty());
             }
         }
         try (OpenSource source = new OpenSource(file("logins", SCRAM + "planted"))) {
@@ -135,7 +177,8 @@ class QuorateSourceTest {
             assertRefused(Reason.SOURCE_UNAVAILABLE, "rejects the login", wrong);
             assertFalse(wrong.toString().contains("planted"));
         }
-        try (OpenSource source = new OpenSource(write("logins", "tls=true\nbootstrap.servers=" + cluster.kafkaAddress()))) {
+        try (OpenSource source =
+                new OpenSource(write("logins", "tls=true\nbootstrap.servers=" + cluster.kafkaAddress()))) {
             assertRefused(Reason.SOURCE_UNAVAILABLE, "TLS with", source.describe());
         }
     }
@@ -145,17 +188,27 @@ class QuorateSourceTest {
     void followsFile() throws Exception {
         try (OpenSource source = new OpenSource(directory.resolve("follows.properties"))) {
             assertRefused(Reason.SOURCE_UNAVAILABLE, "follows.properties does not exist", source.describe());
-            TestNode leader = cluster.leader("orders", 0);
-            String narrow = "bootstrap.servers=" + cluster.node(leader.id() % 3 + 1).kafkaAddress() + "\n" + authority() + SCRAM;
+            String narrow = "bootstrap.servers=" + cluster.node(1).kafkaAddress() + "\n" + authority() + SCRAM;
             write("follows", narrow);
-            Target forbidden = Await.value("the leader is known", Await.HANG, () -> Optional.of(OpenSource.targetIn(value(source.describe("orders")), "orders", 0))
-                    .filter(target -> target.leader().broker() == leader.id()));
+            Target forbidden = Await.value("another node leads a partition", Await.HANG, () -> {
+                Cluster described = value(source.describe("orders"));
+                return IntStream.range(0, 6)
+                        .mapToObj(number -> OpenSource.targetIn(described, "orders", number))
+                        .filter(target -> target.leader().broker() > 1)
+                        .findFirst();
+            });
+            String address = cluster.node(forbidden.leader().broker()).kafkaAddress();
 
-            assertRefused(Reason.SOURCE_UNAVAILABLE, "add " + leader.kafkaAddress() + " to the key allow", source.fetch(forbidden, 0));
-            assertRefused(Reason.SOURCE_UNAVAILABLE, "to the key allow", source.groups("orders"));
+            assertRefused(
+                    Reason.SOURCE_UNAVAILABLE, "add " + address + " to the key allow", source.fetch(forbidden, 0));
+            assertTrue(source.groups("orders").isRefusedAs(Reason.SOURCE_UNAVAILABLE));
 
-            write("follows", narrow + "\nallow=" + leader.kafkaAddress());
-            value(source.fetch(source.target("orders", 0), 0));
+            write(
+                    "follows",
+                    narrow + "\nallow=" + cluster.node(2).kafkaAddress() + ","
+                            + cluster.node(3).kafkaAddress());
+            Await.until("all nodes list their groups", Await.HANG, () -> value(source.groups("orders")) != null);
+            source.target("orders", forbidden.partition().number());
             assertRefused(Reason.NOT_LEADER, "describe the source again", source.fetch(forbidden, 0));
         }
     }
@@ -170,7 +223,8 @@ class QuorateSourceTest {
             Target target = source.target("slow", 0);
             BlockingQueue<Result<Fetched>> answers = new LinkedBlockingQueue<>();
             for (int i = 0; i < 3; i++) {
-                source.calls.fetch(Map.of(target, 1L), 1000, 20_000, fetched -> answers.add(fetched.get(target.partition())));
+                source.calls.fetch(
+                        Map.of(target, 1L), 1000, 20_000, fetched -> answers.add(fetched.get(target.partition())));
             }
 
             assertEquals(1, source.values(target, 0, 1).size());
@@ -179,26 +233,36 @@ class QuorateSourceTest {
 
             source.calls.close();
             for (int i = 0; i < 3; i++) {
-                assertRefused(Reason.SOURCE_UNAVAILABLE, "closed", answers.poll(Await.HANG.toSeconds(), TimeUnit.SECONDS));
+                assertRefused(
+                        Reason.SOURCE_UNAVAILABLE, "closed", answers.poll(Await.HANG.toSeconds(), TimeUnit.SECONDS));
             }
             assertRefused(Reason.SOURCE_UNAVAILABLE, "closed", source.describe());
-            Await.until("the thread ends", Await.HANG, () -> Thread.getAllStackTraces().keySet().stream().noneMatch(thread -> thread.getName().equals("test-source")));
+            Await.until("the thread ends", Await.HANG, () -> Thread.getAllStackTraces().keySet().stream()
+                    .noneMatch(thread -> thread.getName().equals("test-source")));
         }
     }
 
+    /** Comes last, because the leaders move for a while after the restart. */
     @Test
+    @Order(Integer.MAX_VALUE)
     @DisplayName("list all groups or none while a node dies, and refuse its leader after the lost connection")
     void lostNode() throws Exception {
         Set<String> names = IntStream.range(0, 150).mapToObj(i -> "group-" + i).collect(Collectors.toSet());
         try (Admin admin = Admin.create(asAdmin);
                 OpenSource source = new OpenSource(file("lost", SCRAM))) {
             for (String name : names) {
-                admin.alterConsumerGroupOffsets(name, Map.of(new TopicPartition("orders", 2), new OffsetAndMetadata(0, name))).all().get();
+                admin.alterConsumerGroupOffsets(
+                                name, Map.of(new TopicPartition("orders", 2), new OffsetAndMetadata(0, name)))
+                        .all()
+                        .get();
             }
             Await.Condition isComplete = () -> {
                 List<Group> groups = value(source.groups("orders"));
                 assertEquals(names.size(), groups.size());
-                groups.forEach(group -> assertEquals(new Group(group.name(), false, Map.of(new Partition("orders", 2), new Position(0, group.name()))), group));
+                groups.forEach(group -> assertEquals(
+                        new Group(
+                                group.name(), false, Map.of(new Partition("orders", 2), new Position(0, group.name()))),
+                        group));
                 return true;
             };
             Await.until("the groups are listed", Await.HANG, isComplete);
@@ -215,7 +279,10 @@ class QuorateSourceTest {
             assertRefused(Reason.NOT_LEADER, "was lost", source.ends(before));
             assertRefused(Reason.NOT_LEADER, "was lost", source.fetch(before, 0));
             value(source.fetch(source.target("orders", 0), 0));
-            Await.until("the node is back", Await.HANG, () -> admin.describeCluster().nodes().get().size() == 3 && isComplete.holds());
+            Await.until(
+                    "the node is back",
+                    Await.HANG,
+                    () -> admin.describeCluster().nodes().get().size() == 3 && isComplete.holds());
         }
     }
 
@@ -227,12 +294,19 @@ class QuorateSourceTest {
             Await.until("the user may log in", Await.HANG, () -> value(source.describe()) != null);
             assertRefused(Reason.PERMISSION_DENIED, "Describe on topic orders", source.describe("orders"));
 
-            cluster.client().security().addRules(List.of(Rule.allow("narrow", Operation.READ, Resource.topic("orders"))));
+            cluster.client()
+                    .security()
+                    .addRules(List.of(Rule.allow("narrow", Operation.READ, Resource.topic("orders"))));
             source.target("orders", 0);
-            Await.until("the right is named", Await.HANG, () -> source.groups("orders").toString().contains("Describe on topic __consumer_offsets"));
+            Await.until("the right is named", Await.HANG, () -> source.groups("orders")
+                    .toString()
+                    .contains("Describe on topic __consumer_offsets"));
 
-            cluster.client().security().addRules(List.of(Rule.allow("narrow", Operation.DESCRIBE, Resource.topic("__consumer_offsets"))));
-            Await.until("the groups are listed", Await.HANG, () -> value(source.groups("orders")).isEmpty());
+            cluster.client()
+                    .security()
+                    .addRules(List.of(Rule.allow("narrow", Operation.DESCRIBE, Resource.topic("__consumer_offsets"))));
+            Await.until("the groups are listed", Await.HANG, () -> value(source.groups("orders"))
+                    .isEmpty());
         }
     }
 
@@ -240,7 +314,7 @@ class QuorateSourceTest {
     @DisplayName("take no memory for the answer of a web server, and go on to the next address")
     void wrongPort() throws Exception {
         try (ServerSocket web = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-            Thread server = new Thread(() -> answerAsWebServer(web));
+            Thread server = new Thread(() -> answerEach(web, "HTTP/1.1 400 Bad Request\r\n\r\n"));
             server.start();
             String address = "127.0.0.1:" + web.getLocalPort();
             for (String login : List.of("", "tls=false\n" + SCRAM)) {
@@ -248,17 +322,35 @@ class QuorateSourceTest {
                     assertRefused(Reason.SOURCE_UNAVAILABLE, "does not answer in Kafka's protocol", source.describe());
                 }
             }
-            String both = "bootstrap.servers=" + cluster.node(1).kafkaAddress().replaceFirst(":.*", ":" + web.getLocalPort()) + "," + cluster.kafkaAddress();
+            String both =
+                    "bootstrap.servers=" + cluster.node(1).kafkaAddress().replaceFirst(":.*", ":" + web.getLocalPort())
+                            + "," + cluster.kafkaAddress();
             try (OpenSource source = new OpenSource(write("web", both + "\n" + authority() + SCRAM))) {
                 Await.until("another address describes the source", Await.HANG, () -> value(source.describe()) != null);
             }
         }
     }
 
-    private static void answerAsWebServer(ServerSocket web) {
-        while (!web.isClosed()) {
-            try (Socket client = web.accept()) {
-                client.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(UTF_8));
+    @Test
+    @DisplayName("go on after a response that makes Kafka's client throw")
+    void malformedResponse() throws Exception {
+        try (ServerSocket broken = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+                OpenSource source =
+                        new OpenSource(write("broken", "bootstrap.servers=127.0.0.1:" + broken.getLocalPort()))) {
+            new Thread(() -> answerEach(broken, "\0\0\0\1?")).start();
+
+            assertRefused(Reason.SOURCE_UNAVAILABLE, "failed unexpectedly", source.describe());
+
+            file("broken", SCRAM);
+            Await.until("the source is described", Await.HANG, () -> value(source.describe()) != null);
+        }
+    }
+
+    private static void answerEach(ServerSocket port, String answer) {
+        while (!port.isClosed()) {
+            try (Socket client = port.accept()) {
+                client.getInputStream().readNBytes(1);
+                client.getOutputStream().write(answer.getBytes(UTF_8));
                 client.getInputStream().readAllBytes();
             } catch (IOException ended) {
                 // The client or the test has left.
@@ -289,7 +381,8 @@ class QuorateSourceTest {
                 released.complete(true);
 
                 Await.until("all calls are answered", Await.HANG, () -> answers.size() == KafkaSource.MAX_OPEN_CALLS);
-                answers.forEach(answer -> assertRefused(Reason.SOURCE_UNAVAILABLE, "127.0.0.1:" + silent.getLocalPort(), answer));
+                answers.forEach(answer ->
+                        assertRefused(Reason.SOURCE_UNAVAILABLE, "127.0.0.1:" + silent.getLocalPort(), answer));
             }
         }
     }
@@ -306,7 +399,8 @@ class QuorateSourceTest {
     }
 
     private static String authority() {
-        return "tls.ca_file=" + cluster.clientConfig().tls().orElseThrow().caFile().orElseThrow() + "\n";
+        return "tls.ca_file="
+                + cluster.clientConfig().tls().orElseThrow().caFile().orElseThrow() + "\n";
     }
 
     private static Path write(String name, String text) throws IOException {

@@ -15,8 +15,8 @@ record Addresses(String host, int firstPort, int lastPort) {
     private static final String NAME = "[a-z0-9_][a-z0-9_.-]{0,254}";
 
     /** The last label of a domain begins with a letter, so that {@code *.1} cannot stand for IP addresses. */
-    private static final Pattern ENTRY = Pattern.compile("(?:\\[([0-9a-f.]*:[0-9a-f:.]+)]|(" + NAME + "|\\*\\.(?:" + NAME
-            + "\\.)?[a-z][a-z0-9_-]*\\.?)):([0-9]{1,5})(?:-([0-9]{1,5}))?");
+    private static final Pattern ENTRY = Pattern.compile("(?:\\[([0-9a-f.]*:[0-9a-f:.]+)]|(" + NAME + "|\\*\\.(?:"
+            + NAME + "\\.)?[a-z][a-z0-9_-]*\\.?)):([0-9]{1,5})(?:-([0-9]{1,5}))?");
 
     static Optional<Addresses> parse(String entry) {
         Matcher parts = ENTRY.matcher(entry.toLowerCase(Locale.ROOT));

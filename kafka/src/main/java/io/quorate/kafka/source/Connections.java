@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.ApiVersions;
 import org.apache.kafka.clients.BootstrapConfiguration;
 import org.apache.kafka.clients.ClientRequest;
@@ -50,6 +51,7 @@ final class Connections implements AutoCloseable {
 
     private static final int SETUP_MILLIS = 10_000;
     private static final int MAX_IN_FLIGHT = 512;
+    private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** No event tells the end of a back-off, of a throttle or of a pause. */
@@ -128,10 +130,19 @@ final class Connections implements AutoCloseable {
                 return NOPLogger.NOP_LOGGER;
             }
         };
-        Channels channels = new Channels(file, log, (id, bytes) -> connection(id).checkSize(bytes));
+        Channels channels =
+                new Channels(file, log, (id, bytes) -> connection(id).checkSize(bytes));
         // These metrics have neither a reporter nor a thread.
         Selector selector = new Selector(
-                NetworkReceive.UNLIMITED, Selector.NO_IDLE_TIMEOUT_MS, new Metrics(time), time, "link", Map.of(), false, channels, log);
+                NetworkReceive.UNLIMITED,
+                Selector.NO_IDLE_TIMEOUT_MS,
+                new Metrics(time),
+                time,
+                "link",
+                Map.of(),
+                false,
+                channels,
+                log);
         this.client = new NetworkClient(
                 selector,
                 new ManualMetadataUpdater(),
@@ -158,14 +169,18 @@ final class Connections implements AutoCloseable {
     }
 
     /** The result fails with a {@link RefusedException}, at the deadline at the latest. */
-    CompletableFuture<AbstractResponse> send(Route route, AbstractRequest.Builder<?> body, int maxBytes, long deadlineNanos) {
+    CompletableFuture<AbstractResponse> send(
+            Route route, AbstractRequest.Builder<?> body, int maxBytes, long deadlineNanos) {
         Address address = route.address();
         if (!file.allows(address.host(), address.port())) {
-            return CompletableFuture.failedFuture(RefusedException.unavailable("the source advertises a broker at " + address
-                    + ", which this node may not call; if that is right, add " + address + " to the key allow in " + file));
+            return CompletableFuture.failedFuture(RefusedException.unavailable("the source advertises a broker at "
+                    + address + ", which this node may not call; if that is right, add " + address
+                    + " to the key allow in " + file));
         }
         Request request = new Request(route.clusterId(), body, maxBytes, deadlineNanos, new CompletableFuture<>());
-        pools.computeIfAbsent(new PoolKey(address, route.kind()), Pool::new).waiting.add(request);
+        pools.computeIfAbsent(new PoolKey(address, route.kind()), Pool::new)
+                .waiting
+                .add(request);
         hasNewRequest = true;
         return request.response();
     }
@@ -229,11 +244,14 @@ final class Connections implements AutoCloseable {
         final List<Connection> connections = new ArrayList<>();
         final Deque<Request> waiting = new ArrayDeque<>();
         private long usedNanos = System.nanoTime();
+        private long sweptNanos = System.nanoTime();
 
         Pool(PoolKey key) {
             this.key = key;
             for (int i = 0; i < key.kind().connections; i++) {
-                Connection connection = new Connection(this, new Node(nextId++, key.address().host(), key.address().port()));
+                Connection connection = new Connection(
+                        this,
+                        new Node(nextId++, key.address().host(), key.address().port()));
                 connections.add(connection);
                 byId.put(connection.id, connection);
             }
@@ -241,12 +259,21 @@ final class Connections implements AutoCloseable {
 
         void serve() {
             long now = System.nanoTime();
-            while (!waiting.isEmpty() && now - waiting.getFirst().deadlineNanos() >= 0) {
-                waiting.removeFirst().response().completeExceptionally(silence());
+            if (now - sweptNanos >= SWEEP_NANOS) {
+                sweptNanos = now;
+                Predicate<Request> isLate = request -> now - request.deadlineNanos() >= 0;
+                List<Request> late = waiting.stream().filter(isLate).toList();
+                waiting.removeIf(isLate);
+                late.forEach(request -> request.response().completeExceptionally(silence()));
             }
             connections.forEach(Connection::sendNext);
-            long missing = waiting.size() - connections.stream().filter(Connection::isOpening).count();
-            connections.stream().filter(connection -> !connection.isDialed).limit(Math.max(0, missing)).toList().forEach(Connection::dial);
+            long missing = waiting.size()
+                    - connections.stream().filter(Connection::isOpening).count();
+            connections.stream()
+                    .filter(connection -> !connection.isDialed)
+                    .limit(Math.max(0, missing))
+                    .toList()
+                    .forEach(Connection::dial);
             if (!waiting.isEmpty() || connections.stream().anyMatch(connection -> connection.isDialed)) {
                 usedNanos = now;
             } else if (now - usedNanos > FORGET_NANOS) {
@@ -303,7 +330,9 @@ final class Connections implements AutoCloseable {
 
         /** Kafka's client takes the next request only after a poll has written this one. */
         void sendNext() {
-            if (!isDialed || inFlight.size() >= pool.key.kind().inFlight || !client.isReady(node, time.milliseconds())) {
+            if (!isDialed
+                    || inFlight.size() >= pool.key.kind().inFlight
+                    || !client.isReady(node, time.milliseconds())) {
                 return;
             }
             String found = clusterId;
@@ -316,8 +345,9 @@ final class Connections implements AutoCloseable {
                 if (wanted.equals(found)) {
                     write(pool.waiting.removeFirst());
                 } else {
-                    end(RefusedException.unavailable("the broker at " + pool.key.address() + " belongs to the cluster " + found
-                            + ", but the source is " + wanted + "; check the addresses that the source advertises"));
+                    end(RefusedException.unavailable("the broker at " + pool.key.address() + " belongs to the cluster "
+                            + found + ", but the source is " + wanted
+                            + "; check the addresses that the source advertises"));
                 }
             }
         }
@@ -333,12 +363,18 @@ final class Connections implements AutoCloseable {
                 }
             });
             long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SETUP_MILLIS);
-            write(new Request(Optional.empty(), new MetadataRequest.Builder(List.of(), false), MAX_ANSWER_BYTES, deadlineNanos, response));
+            write(new Request(
+                    Optional.empty(),
+                    new MetadataRequest.Builder(List.of(), false),
+                    MAX_ANSWER_BYTES,
+                    deadlineNanos,
+                    response));
         }
 
         private void write(Request request) {
             long now = time.milliseconds();
-            int timeoutMillis = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(request.deadlineNanos() - System.nanoTime()));
+            int timeoutMillis =
+                    (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(request.deadlineNanos() - System.nanoTime()));
             ClientRequest sent = client.newClientRequest(id, request.body(), now, true, timeoutMillis, null);
             inFlight.put(sent.correlationId(), request);
             client.send(sent, now);
@@ -353,18 +389,24 @@ final class Connections implements AutoCloseable {
             if (response.hasResponse()) {
                 request.response().complete(response.responseBody());
             } else {
-                request.response().completeExceptionally(RefusedException.unavailable("the broker at " + pool.key.address()
-                        + " knows no fitting version of " + request.body().apiKey().name + "; upgrade it to Kafka 2.8 or newer"));
+                request.response()
+                        .completeExceptionally(RefusedException.unavailable(
+                                "the broker at " + pool.key.address() + " knows no fitting version of "
+                                        + request.body().apiKey().name + "; upgrade it to Kafka 2.8 or newer"));
             }
         }
 
         void checkSize(int bytes) {
-            int limit = inFlight.isEmpty() ? MAX_ANSWER_BYTES : inFlight.values().iterator().next().maxBytes();
+            int limit = inFlight.isEmpty()
+                    ? MAX_ANSWER_BYTES
+                    : inFlight.values().iterator().next().maxBytes();
             if (bytes < 0 || bytes > limit) {
                 RefusedException refusal = clusterId == null || bytes < 0
-                        ? RefusedException.unavailable(pool.key.address() + " does not answer in Kafka's protocol; check the port, and the key tls in " + file)
-                        : new TooLargeException("the source's broker at " + pool.key.address() + " sends an answer of " + bytes
-                                + " bytes, but the limit is " + limit + "; let the login see fewer topics and groups");
+                        ? RefusedException.unavailable(pool.key.address()
+                                + " does not answer in Kafka's protocol; check the port, and the key tls in " + file)
+                        : new TooLargeException("the source's broker at " + pool.key.address() + " sends an answer of "
+                                + bytes + " bytes, but the limit is " + limit
+                                + "; let the login see fewer topics and groups");
                 tooLarge = refusal;
                 throw refusal;
             }
@@ -378,19 +420,25 @@ final class Connections implements AutoCloseable {
             }
             if (rejected instanceof SslAuthenticationException) {
                 Throwable cause = Objects.requireNonNullElse(rejected.getCause(), rejected);
-                return new LoginException("TLS with " + address + " has failed (" + cause.getMessage() + "); check the keys tls.* in " + file);
+                return new LoginException("TLS with " + address + " has failed (" + cause.getMessage()
+                        + "); check the keys tls.* in " + file);
             }
             if (rejected != null) {
                 // The broker's own text may repeat the credentials.
                 String what = rejected instanceof SaslAuthenticationException ? "the login" : "this mechanism of SASL";
-                return new LoginException("the source's broker at " + address + " rejects " + what + "; check the keys sasl.* in " + file);
+                return new LoginException("the source's broker at " + address + " rejects " + what
+                        + "; check the keys sasl.* in " + file);
             }
             if (hasTimedOut) {
                 return pool.silence();
             }
-            return RefusedException.unavailable(clusterId == null
-                    ? "cannot connect to " + address + "; check the name, the network, and that this port has the TLS and the login of " + file
-                    : "the connection to the source's broker at " + address + " was lost; check that broker and the network");
+            return RefusedException.unavailable(
+                    clusterId == null
+                            ? "cannot connect to " + address
+                                    + "; check the name, the network, and that this port has the TLS and the login of "
+                                    + file
+                            : "the connection to the source's broker at " + address
+                                    + " was lost; check that broker and the network");
         }
 
         /** A large response says nothing about the broker or the other requests, so it fails only those that were sent here. */

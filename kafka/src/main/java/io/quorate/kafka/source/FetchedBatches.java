@@ -45,7 +45,8 @@ final class FetchedBatches {
 
     /** @throws RefusedException if the first batch cannot be copied, or the offsets go backwards anywhere */
     List<Piece> piecesOf(Partition partition, long offset, PartitionData fetched) {
-        ByteBuffer bytes = ((MemoryRecords) FetchResponse.recordsOrFail(fetched)).buffer().slice();
+        ByteBuffer bytes =
+                ((MemoryRecords) FetchResponse.recordsOrFail(fetched)).buffer().slice();
         Aborts aborts = new Aborts(Objects.requireNonNullElse(fetched.abortedTransactions(), List.of()));
         List<Piece> pieces = new ArrayList<>();
         long reached = 0;
@@ -78,14 +79,21 @@ final class FetchedBatches {
                 }
                 reached = batch.nextOffset();
             } catch (SourceBatch.BackwardsException backwards) {
-                // No checksum covers an offset, so the batch before may be the damaged one. The next fetch would show a hole.
+                // No checksum covers an offset, so the batch before may be the damaged one. The next fetch would show a
+                // hole.
                 throw damaged(partition, next, String.valueOf(backwards.getMessage()));
             } catch (RefusedException tooLarge) {
                 return orRefuse(pieces, tooLarge);
             } catch (CodecUnavailableException missing) {
                 return orRefuse(pieces, RefusedException.unavailable(String.valueOf(missing.getMessage())));
-            } catch (InvalidBatchException | KafkaException | IllegalArgumentException | BufferUnderflowException | IndexOutOfBoundsException malformed) {
-                return orRefuse(pieces, damaged(partition, next, Objects.requireNonNullElse(malformed.getMessage(), "it is cut off")));
+            } catch (InvalidBatchException
+                    | KafkaException
+                    | IllegalArgumentException
+                    | BufferUnderflowException
+                    | IndexOutOfBoundsException malformed) {
+                return orRefuse(
+                        pieces,
+                        damaged(partition, next, Objects.requireNonNullElse(malformed.getMessage(), "it is cut off")));
             }
         }
         return pieces;
@@ -104,26 +112,38 @@ final class FetchedBatches {
         List<Piece> pieces = new ArrayList<>(1);
         for (StoredBatch part : stored) {
             if (part.payload().size() > SourceCalls.MAX_BATCH_BYTES) {
-                throw tooLarge(partition, part.baseOffset(), String.valueOf(part.payload().size()));
+                throw tooLarge(
+                        partition,
+                        part.baseOffset(),
+                        String.valueOf(part.payload().size()));
             }
-            pieces.add(new Piece(epoch, pieces.size() == stored.size() - 1 ? batch.nextOffset() : part.nextOffset(), Optional.of(part)));
+            pieces.add(new Piece(
+                    epoch,
+                    pieces.size() == stored.size() - 1 ? batch.nextOffset() : part.nextOffset(),
+                    Optional.of(part)));
         }
         return stored.isEmpty() ? List.of(new Piece(epoch, batch.nextOffset(), Optional.empty())) : pieces;
     }
 
     static RefusedException tooLarge(Partition partition, long offset, String size) {
-        return new RefusedException(Reason.RECORD_TOO_LARGE, "a batch may have " + SourceCalls.MAX_BATCH_BYTES + " bytes, but that of " + partition
-                + " at offset " + offset + " has " + size + "; delete the source's records up to it, or copy this topic with another tool");
+        return new RefusedException(
+                Reason.RECORD_TOO_LARGE,
+                "a batch may have " + SourceCalls.MAX_BATCH_BYTES + " bytes, but that of " + partition + " at offset "
+                        + offset + " has " + size
+                        + "; delete the source's records up to it, or copy this topic with another tool");
     }
 
     private static RefusedException damaged(Partition partition, long offset, String problem) {
-        return new RefusedException(Reason.CORRUPT_BATCH, "the source's batch of " + partition + " at offset " + offset + " cannot be read (" + problem
-                + "); restore it from another replica there, or delete the source's records up to it");
+        return new RefusedException(
+                Reason.CORRUPT_BATCH,
+                "the source's batch of " + partition + " at offset " + offset + " cannot be read (" + problem
+                        + "); restore it from another replica there, or delete the source's records up to it");
     }
 
     /** Follows the aborted transactions of a response through its batches, as Kafka's {@code CompletedFetch} does. */
     private static final class Aborts {
-        private final Queue<AbortedTransaction> ahead = new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
+        private final Queue<AbortedTransaction> ahead =
+                new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
         private final Set<Long> producers = new HashSet<>();
 
         Aborts(List<AbortedTransaction> listed) {

@@ -85,7 +85,10 @@ final class GroupCalls {
             return list(source.brokers()).thenCompose(done -> list(source.brokers()));
         }
         List<Target> coordinators = IntStream.range(0, offsets.partitions().size())
-                .mapToObj(number -> new Target(new Partition(OFFSETS_TOPIC, number), offsets.id(), offsets.partitions().get(number)))
+                .mapToObj(number -> new Target(
+                        new Partition(OFFSETS_TOPIC, number),
+                        offsets.id(),
+                        offsets.partitions().get(number)))
                 .toList();
         PartitionCalls leaders = new PartitionCalls(connections, brokers, deadlineNanos);
         return leaders.confirmLeaders(coordinators)
@@ -94,45 +97,58 @@ final class GroupCalls {
     }
 
     private CompletableFuture<Void> list(Set<Integer> all) {
-        return Requests.all(all, broker -> send(broker, new ListGroupsRequest.Builder(new ListGroupsRequestData())).thenAccept(response -> {
-            ListGroupsResponseData list = (ListGroupsResponseData) response.data();
-            RefusedException.check(list.errorCode(), "Describe", "the groups of broker " + broker);
-            for (ListedGroup group : list.groups()) {
-                if (!group.groupType().equalsIgnoreCase("share") && !group.protocolType().equals("share")) {
-                    boolean isEmpty = group.groupState().equalsIgnoreCase("Empty") || group.groupState().equalsIgnoreCase("Dead");
-                    if (listed.put(group.groupId(), new Listed(broker, !isEmpty)) == null) {
-                        size.add(group.groupId());
+        return Requests.all(all, broker -> send(broker, new ListGroupsRequest.Builder(new ListGroupsRequestData()))
+                .thenAccept(response -> {
+                    ListGroupsResponseData list = (ListGroupsResponseData) response.data();
+                    RefusedException.check(list.errorCode(), "Describe", "the groups of broker " + broker);
+                    for (ListedGroup group : list.groups()) {
+                        if (!group.groupType().equalsIgnoreCase("share")
+                                && !group.protocolType().equals("share")) {
+                            boolean isEmpty = group.groupState().equalsIgnoreCase("Empty")
+                                    || group.groupState().equalsIgnoreCase("Dead");
+                            if (listed.put(group.groupId(), new Listed(broker, !isEmpty)) == null) {
+                                size.add(group.groupId());
+                            }
+                        }
                     }
-                }
-            }
-        }));
+                }));
     }
 
     private CompletableFuture<Void> fetchOffsets() {
         Map<Integer, List<String>> byBroker = new TreeMap<>();
-        listed.forEach((group, where) -> byBroker.computeIfAbsent(where.broker(), broker -> new ArrayList<>()).add(group));
+        listed.forEach((group, where) -> byBroker.computeIfAbsent(where.broker(), broker -> new ArrayList<>())
+                .add(group));
         return Requests.all(byBroker.entrySet(), groups -> {
             int broker = groups.getKey();
-            boolean takesMany = connections.knows(routeTo(broker), ApiKeys.OFFSET_FETCH, FIRST_VERSION_WITH_MANY_GROUPS);
-            return Requests.all(Requests.split(groups.getValue(), takesMany ? GROUPS_PER_REQUEST : 1), some -> fetchOffsets(broker, some, 1));
+            boolean takesMany =
+                    connections.knows(routeTo(broker), ApiKeys.OFFSET_FETCH, FIRST_VERSION_WITH_MANY_GROUPS);
+            return Requests.all(
+                    Requests.split(groups.getValue(), takesMany ? GROUPS_PER_REQUEST : 1),
+                    some -> fetchOffsets(broker, some, 1));
         });
     }
 
     private CompletableFuture<Void> fetchOffsets(int broker, List<String> groups, int attempt) {
         OffsetFetchRequestData request = new OffsetFetchRequestData()
                 .setRequireStable(true)
-                .setGroups(groups.stream().map(group -> new OffsetFetchRequestGroup().setGroupId(group).setTopics(null)).toList());
-        return send(broker, OffsetFetchRequest.Builder.forTopicNames(request, true)).thenCompose(response -> {
-            List<String> again = new ArrayList<>();
-            for (String group : groups) {
-                if (!take(group, ((OffsetFetchResponse) response).group(group), attempt == ATTEMPTS)) {
-                    again.add(group);
-                }
-            }
-            return again.isEmpty()
-                    ? CompletableFuture.allOf()
-                    : connections.pause(PAUSE_MILLIS).thenCompose(over -> fetchOffsets(broker, again, attempt + 1));
-        });
+                .setGroups(groups.stream()
+                        .map(group ->
+                                new OffsetFetchRequestGroup().setGroupId(group).setTopics(null))
+                        .toList());
+        return send(broker, OffsetFetchRequest.Builder.forTopicNames(request, true))
+                .thenCompose(response -> {
+                    List<String> again = new ArrayList<>();
+                    for (String group : groups) {
+                        if (!take(group, ((OffsetFetchResponse) response).group(group), attempt == ATTEMPTS)) {
+                            again.add(group);
+                        }
+                    }
+                    return again.isEmpty()
+                            ? CompletableFuture.allOf()
+                            : connections
+                                    .pause(PAUSE_MILLIS)
+                                    .thenCompose(over -> fetchOffsets(broker, again, attempt + 1));
+                });
     }
 
     /** Returns false if the group must be asked again. */
@@ -155,19 +171,23 @@ final class GroupCalls {
                     if (!isLastAttempt) {
                         return false;
                     }
-                    throw RefusedException.unavailable("a transaction at the source has staged an offset of group " + group
-                            + "; wait until it ends, or abort it there");
+                    throw RefusedException.unavailable("a transaction at the source has staged an offset of group "
+                            + group + "; wait until it ends, or abort it there");
                 }
                 RefusedException.check(row.errorCode(), "Describe", "topic " + topic.name());
                 if (row.committedOffset() >= 0) {
                     String metadata = Objects.requireNonNullElse(row.metadata(), "");
-                    positions.put(new Partition(topic.name(), row.partitionIndex()), new Position(row.committedOffset(), metadata));
+                    positions.put(
+                            new Partition(topic.name(), row.partitionIndex()),
+                            new Position(row.committedOffset(), metadata));
                 }
             }
         }
         if (!positions.isEmpty()) {
             positions.values().forEach(position -> size.add(position.metadata()));
-            found.put(group, new Group(group, Objects.requireNonNull(listed.get(group)).hasMembers(), positions));
+            found.put(
+                    group,
+                    new Group(group, Objects.requireNonNull(listed.get(group)).hasMembers(), positions));
         }
         return true;
     }

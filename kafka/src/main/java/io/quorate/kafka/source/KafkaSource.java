@@ -74,7 +74,11 @@ final class KafkaSource implements SourceCalls {
     @Override
     public void describe(Optional<Set<String>> topics, Consumer<Result<Cluster>> answer) {
         Optional<Set<String>> asked = topics.map(TreeSet::new);
-        call((via, deadline) -> new TopicCalls(via, brokers, deadline).describe(asked).thenApply(TopicCalls.Description::cluster), answer);
+        call(
+                (via, deadline) -> new TopicCalls(via, brokers, deadline)
+                        .describe(asked)
+                        .thenApply(TopicCalls.Description::cluster),
+                answer);
     }
 
     @Override
@@ -92,13 +96,18 @@ final class KafkaSource implements SourceCalls {
     @Override
     public void findEpochEnds(Map<Target, Integer> epochs, Consumer<Map<Partition, Result<EpochEnd>>> answer) {
         Map<Target, Integer> asked = new LinkedHashMap<>(epochs);
-        call((via, deadline) -> new PartitionCalls(via, brokers, deadline).findEpochEnds(asked), forEach(asked.keySet(), answer));
+        call(
+                (via, deadline) -> new PartitionCalls(via, brokers, deadline).findEpochEnds(asked),
+                forEach(asked.keySet(), answer));
     }
 
     @Override
-    public void fetch(Map<Target, Long> offsets, int maxBytes, int waitMillis, Consumer<Map<Partition, Result<Fetched>>> answer) {
+    public void fetch(
+            Map<Target, Long> offsets, int maxBytes, int waitMillis, Consumer<Map<Partition, Result<Fetched>>> answer) {
         Map<Target, Long> asked = new LinkedHashMap<>(offsets);
-        call((via, deadline) -> new PartitionCalls(via, brokers, deadline).fetch(asked, maxBytes, waitMillis), forEach(asked.keySet(), answer));
+        call(
+                (via, deadline) -> new PartitionCalls(via, brokers, deadline).fetch(asked, maxBytes, waitMillis),
+                forEach(asked.keySet(), answer));
     }
 
     @Override
@@ -117,7 +126,8 @@ final class KafkaSource implements SourceCalls {
     }
 
     /** Gives the refusal of a whole call to each target. */
-    private static <T> Consumer<Result<Map<Partition, Result<T>>>> forEach(Collection<Target> targets, Consumer<Map<Partition, Result<T>>> answer) {
+    private static <T> Consumer<Result<Map<Partition, Result<T>>>> forEach(
+            Collection<Target> targets, Consumer<Map<Partition, Result<T>>> answer) {
         return result -> result.ifOkOrElse(answer, refusal -> {
             Map<Partition, Result<T>> all = new LinkedHashMap<>();
             targets.forEach(target -> all.put(target.partition(), new Result.Refused<>(refusal)));
@@ -131,7 +141,8 @@ final class KafkaSource implements SourceCalls {
             if (closed) {
                 refusal = CLOSED;
             } else if (open.size() >= MAX_OPEN_CALLS) {
-                refusal = unavailable(open.size() + " calls wait for the source, which is the limit; wait for their answers");
+                refusal = unavailable(
+                        open.size() + " calls wait for the source, which is the limit; wait for their answers");
             } else {
                 Call<T> call = new Call<>(work, answer);
                 open.add(call);
@@ -216,7 +227,9 @@ final class KafkaSource implements SourceCalls {
         } catch (KafkaException unusable) {
             // Its message may quote the credentials.
             throw RefusedException.unavailable("Kafka's client cannot set up TLS and the login of " + path + " ("
-                    + Objects.requireNonNullElse(unusable.getCause(), unusable).getClass().getSimpleName() + "); check the files that it names");
+                    + Objects.requireNonNullElse(unusable.getCause(), unusable)
+                            .getClass()
+                            .getSimpleName() + "); check the files that it names");
         }
     }
 
@@ -258,13 +271,15 @@ final class KafkaSource implements SourceCalls {
         }
 
         void start(Connections via) {
-            CompletableFuture.completedFuture(via).thenCompose(given -> work.start(given, deadlineNanos)).whenComplete((value, failure) -> {
-                if (failure == null) {
-                    finish(new Result.Ok<>(value));
-                } else {
-                    refuse(RefusedException.refusalOf(failure));
-                }
-            });
+            CompletableFuture.completedFuture(via)
+                    .thenCompose(given -> work.start(given, deadlineNanos))
+                    .whenComplete((value, failure) -> {
+                        if (failure == null) {
+                            finish(new Result.Ok<>(value));
+                        } else {
+                            refuse(RefusedException.refusalOf(failure));
+                        }
+                    });
         }
 
         void refuse(Refusal refusal) {

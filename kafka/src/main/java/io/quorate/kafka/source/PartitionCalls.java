@@ -66,17 +66,23 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
     }
 
     CompletableFuture<Map<Partition, Result<Ends>>> findEnds(List<Target> targets) {
-        return askLeaders(targets, some -> listOffsets(some, ListOffsetsRequest.EARLIEST_TIMESTAMP, IsolationLevel.READ_UNCOMMITTED)
+        return askLeaders(targets, some -> listOffsets(
+                        some, ListOffsetsRequest.EARLIEST_TIMESTAMP, IsolationLevel.READ_UNCOMMITTED)
                 .thenCombine(
                         listOffsets(some, ListOffsetsRequest.LATEST_TIMESTAMP, IsolationLevel.READ_COMMITTED),
-                        (start, stable) -> listOffsets(some, ListOffsetsRequest.LATEST_TIMESTAMP, IsolationLevel.READ_UNCOMMITTED)
-                                .<Rows<Ends>>thenApply(end -> target -> new Ends(start.read(target), stable.read(target), end.read(target))))
+                        (start, stable) -> listOffsets(
+                                        some, ListOffsetsRequest.LATEST_TIMESTAMP, IsolationLevel.READ_UNCOMMITTED)
+                                .<Rows<Ends>>thenApply(end ->
+                                        target -> new Ends(start.read(target), stable.read(target), end.read(target))))
                 .thenCompose(ends -> ends));
     }
 
     /** Fails unless each broker still leads its targets, in their epochs. */
     CompletableFuture<Void> confirmLeaders(List<Target> targets) {
-        return askLeaders(targets, some -> listOffsets(some, ListOffsetsRequest.EARLIEST_TIMESTAMP, IsolationLevel.READ_UNCOMMITTED))
+        return askLeaders(
+                        targets,
+                        some -> listOffsets(
+                                some, ListOffsetsRequest.EARLIEST_TIMESTAMP, IsolationLevel.READ_UNCOMMITTED))
                 .thenAccept(answers -> {
                     if (Result.all(List.copyOf(answers.values())) instanceof Result.Refused<?> refused) {
                         throw RefusedException.unavailable(refused.refusal().message());
@@ -94,7 +100,8 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
                             .setCurrentLeaderEpoch(target.leader().epoch())
                             .setTimestamp(timestamp));
         }
-        ListOffsetsRequest.Builder request = ListOffsetsRequest.Builder.forConsumer(true, isolation).setTargetTimes(List.copyOf(topics.values()));
+        ListOffsetsRequest.Builder request =
+                ListOffsetsRequest.Builder.forConsumer(true, isolation).setTargetTimes(List.copyOf(topics.values()));
         return send(targets, Kind.SHORT, request, Connections.MAX_ANSWER_BYTES).thenApply(response -> {
             Map<Partition, ListOffsetsPartitionResponse> rows = new HashMap<>();
             ((ListOffsetsResponseData) response.data()).topics().forEach(topic -> topic.partitions()
@@ -120,14 +127,19 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
             }
             OffsetForLeaderTopicCollection request = new OffsetForLeaderTopicCollection(topics.size());
             request.addAll(topics.values());
-            return send(some, Kind.SHORT, OffsetsForLeaderEpochRequest.Builder.forConsumer(request), Connections.MAX_ANSWER_BYTES)
+            return send(
+                            some,
+                            Kind.SHORT,
+                            OffsetsForLeaderEpochRequest.Builder.forConsumer(request),
+                            Connections.MAX_ANSWER_BYTES)
                     .thenApply(response -> epochEndsIn((OffsetForLeaderEpochResponseData) response.data()));
         });
     }
 
     private static Rows<EpochEnd> epochEndsIn(OffsetForLeaderEpochResponseData response) {
         Map<Partition, EpochEndOffset> rows = new HashMap<>();
-        response.topics().forEach(topic -> topic.partitions().forEach(row -> rows.put(new Partition(topic.topic(), row.partition()), row)));
+        response.topics().forEach(topic -> topic.partitions()
+                .forEach(row -> rows.put(new Partition(topic.topic(), row.partition()), row)));
         return target -> {
             EpochEndOffset row = present(rows.get(target.partition()), target);
             check(row.errorCode(), "Describe", target);
@@ -138,15 +150,18 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
     CompletableFuture<Map<Partition, Result<Fetched>>> fetch(Map<Target, Long> offsets, int maxBytes, int waitMillis) {
         return askLeaders(offsets.keySet(), some -> sendFetch(some, offsets, maxBytes, waitMillis)
                 .thenApply(response -> recordsIn((FetchResponseData) response.data(), offsets))
-                .exceptionallyCompose(failure -> isTooLarge(failure) ? findLargeBatch(some, offsets) : CompletableFuture.failedFuture(failure)));
+                .exceptionallyCompose(failure ->
+                        isTooLarge(failure) ? findLargeBatch(some, offsets) : CompletableFuture.failedFuture(failure)));
     }
 
-    private CompletableFuture<AbstractResponse> sendFetch(List<Target> targets, Map<Target, Long> offsets, int maxBytes, int waitMillis) {
+    private CompletableFuture<AbstractResponse> sendFetch(
+            List<Target> targets, Map<Target, Long> offsets, int maxBytes, int waitMillis) {
         int bytes = Math.max(1, Math.min(maxBytes, MAX_FETCH_BYTES));
         Map<TopicPartition, FetchRequest.PartitionData> partitions = new LinkedHashMap<>();
         for (Target target : targets) {
             partitions.put(
-                    new TopicPartition(target.partition().topic(), target.partition().number()),
+                    new TopicPartition(
+                            target.partition().topic(), target.partition().number()),
                     new FetchRequest.PartitionData(
                             target.topicId().isEmpty() ? Uuid.ZERO_UUID : Uuid.fromString(target.topicId()),
                             Objects.requireNonNull(offsets.get(target)),
@@ -156,7 +171,10 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
         }
         boolean hasIds = targets.stream().noneMatch(target -> target.topicId().isEmpty());
         FetchRequest.Builder request = FetchRequest.Builder.forConsumer(
-                        hasIds ? ApiKeys.FETCH.latestVersion(false) : LAST_FETCH_WITH_NAMES, Math.min(waitMillis, MAX_WAIT_MILLIS), 1, partitions)
+                        hasIds ? ApiKeys.FETCH.latestVersion(false) : LAST_FETCH_WITH_NAMES,
+                        Math.min(waitMillis, MAX_WAIT_MILLIS),
+                        1,
+                        partitions)
                 .isolationLevel(IsolationLevel.READ_COMMITTED)
                 .setMaxBytes(bytes);
         int limit = bytes + SourceCalls.MAX_BATCH_BYTES + ENVELOPE_BYTES + ENVELOPE_BYTES_PER_TARGET * targets.size();
@@ -170,16 +188,22 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
         for (FetchableTopicResponse topic : response.responses()) {
             boolean hasId = !topic.topicId().equals(Uuid.ZERO_UUID);
             String key = hasId ? topic.topicId().toString() : topic.topic();
-            topic.partitions().forEach(row -> (hasId ? byId : byName).put(new Partition(key, row.partitionIndex()), row));
+            topic.partitions()
+                    .forEach(row -> (hasId ? byId : byName).put(new Partition(key, row.partitionIndex()), row));
         }
         FetchedBatches batches = new FetchedBatches();
         return target -> {
             check(response.errorCode(), "Read", target);
-            Partition withId = new Partition(target.topicId(), target.partition().number());
+            Partition withId =
+                    new Partition(target.topicId(), target.partition().number());
             PartitionData row = present(byId.isEmpty() ? byName.get(target.partition()) : byId.get(withId), target);
             check(row.errorCode(), "Read", target);
-            Ends ends = new Ends(known(row.logStartOffset(), target), known(row.lastStableOffset(), target), known(row.highWatermark(), target));
-            return new Fetched(ends, batches.piecesOf(target.partition(), Objects.requireNonNull(offsets.get(target)), row));
+            Ends ends = new Ends(
+                    known(row.logStartOffset(), target),
+                    known(row.lastStableOffset(), target),
+                    known(row.highWatermark(), target));
+            return new Fetched(
+                    ends, batches.piecesOf(target.partition(), Objects.requireNonNull(offsets.get(target)), row));
         };
     }
 
@@ -189,17 +213,22 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
      */
     private CompletableFuture<Rows<Fetched>> findLargeBatch(List<Target> suspects, Map<Target, Long> offsets) {
         List<Target> asked = suspects.subList(0, (suspects.size() + 1) / 2);
-        return sendFetch(asked, offsets, 1, 0).thenApply(response -> false)
-                .exceptionallyCompose(failure -> isTooLarge(failure) ? completedFuture(true) : CompletableFuture.failedFuture(failure))
+        return sendFetch(asked, offsets, 1, 0)
+                .thenApply(response -> false)
+                .exceptionallyCompose(failure ->
+                        isTooLarge(failure) ? completedFuture(true) : CompletableFuture.failedFuture(failure))
                 .thenCompose(isAmongAsked -> {
                     if (suspects.size() > 1) {
-                        return findLargeBatch(isAmongAsked ? asked : suspects.subList(asked.size(), suspects.size()), offsets);
+                        return findLargeBatch(
+                                isAmongAsked ? asked : suspects.subList(asked.size(), suspects.size()), offsets);
                     }
                     return completedFuture(target -> {
                         throw isAmongAsked && asked.contains(target)
-                                ? FetchedBatches.tooLarge(target.partition(), Objects.requireNonNull(offsets.get(target)), "more")
-                                : RefusedException.unavailable("the source's response was too large, but not because of "
-                                        + target.partition() + "; fetch it again");
+                                ? FetchedBatches.tooLarge(
+                                        target.partition(), Objects.requireNonNull(offsets.get(target)), "more")
+                                : RefusedException.unavailable(
+                                        "the source's response was too large, but not because of " + target.partition()
+                                                + "; fetch it again");
                     });
                 });
     }
@@ -216,7 +245,8 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
         for (Target target : new LinkedHashSet<>(targets)) {
             answers.put(target.partition(), new Result.Refused<>(outdated(target)));
             if (brokers.isUnbroken(target.leader())) {
-                byBroker.computeIfAbsent(target.leader().broker(), broker -> new ArrayList<>()).add(target);
+                byBroker.computeIfAbsent(target.leader().broker(), broker -> new ArrayList<>())
+                        .add(target);
             }
         }
         return Requests.all(byBroker.values(), some -> ask.apply(some).handle((rows, failure) -> {
@@ -240,42 +270,60 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
     }
 
     private static Refusal outdated(Target target) {
-        return Refusal.of(Reason.NOT_LEADER, target.leader().broker() < 0
-                ? target.partition() + " has no leader at the source; check its brokers"
-                : "a connection to the source's leader of " + target.partition() + " was lost; describe the source again");
+        return Refusal.of(
+                Reason.NOT_LEADER,
+                target.leader().broker() < 0
+                        ? target.partition() + " has no leader at the source; check its brokers"
+                        : "a connection to the source's leader of " + target.partition()
+                                + " was lost; describe the source again");
     }
 
-    private CompletableFuture<AbstractResponse> send(List<Target> targets, Kind kind, AbstractRequest.Builder<?> request, int maxBytes) {
+    private CompletableFuture<AbstractResponse> send(
+            List<Target> targets, Kind kind, AbstractRequest.Builder<?> request, int maxBytes) {
         return completedFuture(targets.get(0).leader().broker())
-                .thenCompose(broker -> connections.send(brokers.routeTo(broker, kind), request, maxBytes, deadlineNanos));
+                .thenCompose(
+                        broker -> connections.send(brokers.routeTo(broker, kind), request, maxBytes, deadlineNanos));
     }
 
     private static void check(short code, String right, Target target) {
         Errors error = Errors.forCode(code);
         Partition partition = target.partition();
         switch (error) {
-            case NOT_LEADER_OR_FOLLOWER, LEADER_NOT_AVAILABLE, REPLICA_NOT_AVAILABLE, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH,
-                    UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INCONSISTENT_TOPIC_ID ->
-                throw new RefusedException(Reason.NOT_LEADER, "broker " + target.leader().broker() + " of the source answers " + error
-                        + " for " + partition + "; describe the source again");
+            case NOT_LEADER_OR_FOLLOWER,
+                    LEADER_NOT_AVAILABLE,
+                    REPLICA_NOT_AVAILABLE,
+                    FENCED_LEADER_EPOCH,
+                    UNKNOWN_LEADER_EPOCH,
+                    UNKNOWN_TOPIC_OR_PARTITION,
+                    UNKNOWN_TOPIC_ID,
+                    INCONSISTENT_TOPIC_ID ->
+                throw new RefusedException(
+                        Reason.NOT_LEADER,
+                        "broker " + target.leader().broker() + " of the source answers " + error + " for " + partition
+                                + "; describe the source again");
             case OFFSET_OUT_OF_RANGE ->
-                throw new RefusedException(Reason.BEYOND_TAIL, "the offset lies outside the source's log of " + partition + "; ask for its ends");
+                throw new RefusedException(
+                        Reason.BEYOND_TAIL,
+                        "the offset lies outside the source's log of " + partition + "; ask for its ends");
             case CORRUPT_MESSAGE ->
-                throw new RefusedException(Reason.CORRUPT_BATCH, "the source finds its log of " + partition + " damaged; repair it there");
+                throw new RefusedException(
+                        Reason.CORRUPT_BATCH, "the source finds its log of " + partition + " damaged; repair it there");
             default -> RefusedException.check(code, right, "topic " + partition.topic());
         }
     }
 
     private static <R> R present(@Nullable R row, Target target) {
         if (row == null) {
-            throw RefusedException.unavailable("the source's answer lacks " + target.partition() + "; if that lasts, check its quotas");
+            throw RefusedException.unavailable(
+                    "the source's answer lacks " + target.partition() + "; if that lasts, check its quotas");
         }
         return row;
     }
 
     private static long known(long offset, Target target) {
         if (offset < 0) {
-            throw RefusedException.unavailable("the source does not know the ends of " + target.partition() + "; if that lasts, check its brokers");
+            throw RefusedException.unavailable("the source does not know the ends of " + target.partition()
+                    + "; if that lasts, check its brokers");
         }
         return offset;
     }

@@ -14,7 +14,8 @@ final class Requests {
     /** Ends when all steps have ended, so that a failed call leaves no request behind. */
     static <T> CompletableFuture<Void> all(Collection<T> inputs, Function<T, CompletableFuture<?>> step) {
         return CompletableFuture.allOf(inputs.stream()
-                .map(input -> CompletableFuture.completedFuture(input).thenCompose(one -> step.apply(one).thenApply(done -> true)))
+                .map(input -> CompletableFuture.completedFuture(input)
+                        .thenCompose(one -> step.apply(one).thenApply(done -> true)))
                 .toArray(CompletableFuture<?>[]::new));
     }
 

@@ -44,6 +44,9 @@ final class SourceBatch {
     /** A message of magic 0 without key and value. */
     private static final int MIN_BYTES = 26;
 
+    /** Each old message becomes a batch, whose objects are much larger than a small message. */
+    private static final int MIN_OPENED_BYTES = 1 << 10;
+
     /** A record lies before the end of the batch that came before it. */
     static final class BackwardsException extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -69,11 +72,13 @@ final class SourceBatch {
         }
         ByteBuffer bytes = from.slice(from.position(), (int) size);
         from.position(from.position() + (int) size);
-        MutableRecordBatch batch = MemoryRecords.readableRecords(bytes).batches().iterator().next();
+        MutableRecordBatch batch =
+                MemoryRecords.readableRecords(bytes).batches().iterator().next();
         batch.ensureValid();
         SourceBatch verified = new SourceBatch(bytes, batch);
         if (!verified.isOld() && (verified.count() < 0 || verified.holes() < 0 || bytes.getInt(LAST_DELTA_AT) < 0)) {
-            throw new InvalidBatchException("it has " + verified.count() + " records up to the offset delta " + bytes.getInt(LAST_DELTA_AT));
+            throw new InvalidBatchException(
+                    "it has " + verified.count() + " records up to the offset delta " + bytes.getInt(LAST_DELTA_AT));
         }
         if (verified.nextOffset() <= 0) {
             throw new InvalidBatchException("its last offset is " + batch.lastOffset());
@@ -123,7 +128,9 @@ final class SourceBatch {
             kept.set(record.index(), record.offset() >= fromOffset);
             keepsBase |= record.offset() == whole.baseOffset() && record.offset() >= fromOffset;
         }
-        return keepsBase ? List.of(whole) : BatchFilter.keep(opened, kept).stream().map(whole::part).toList();
+        return keepsBase
+                ? List.of(whole)
+                : BatchFilter.keep(opened, kept).stream().map(whole::part).toList();
     }
 
     /** The cleaner leaves the header's last offset as it was, even if that record is gone. */
@@ -154,7 +161,7 @@ final class SourceBatch {
             throw new InvalidBatchException("it is no compressed message of magic " + kafka.magic());
         }
         ByteBuffer plain = kafka.isCompressed() ? expand(outer.value()) : bytes;
-        openedBytes = plain.remaining();
+        openedBytes = Math.max(MIN_OPENED_BYTES, plain.remaining());
         MemoryRecords messages = MemoryRecords.readableRecords(plain);
         long lastInner = -1;
         for (MutableRecordBatch message : messages.batches()) {
@@ -176,13 +183,23 @@ final class SourceBatch {
             }
             if (offset >= fromOffset) {
                 if (builder == null) {
-                    builder = MemoryRecords.builder(ByteBuffer.allocate(HEADER_BYTES + bytes.limit()), codec(), TimestampType.CREATE_TIME, offset);
+                    builder = MemoryRecords.builder(
+                            ByteBuffer.allocate(HEADER_BYTES + bytes.limit()),
+                            codec(),
+                            TimestampType.CREATE_TIME,
+                            offset);
                 }
                 Record record = (Record) message;
-                builder.appendWithOffset(offset, hasAppendTime() ? kafka.maxTimestamp() : record.timestamp(), record.key(), record.value());
+                builder.appendWithOffset(
+                        offset,
+                        hasAppendTime() ? kafka.maxTimestamp() : record.timestamp(),
+                        record.key(),
+                        record.value());
             }
         }
-        return builder == null ? List.of() : List.of(copy(builder.build().buffer().slice(), shift + lastInner + 1));
+        return builder == null
+                ? List.of()
+                : List.of(copy(builder.build().buffer().slice(), shift + lastInner + 1));
     }
 
     /** Copies a batch of magic 2 without its producer and flags. Its own array lets the log keep it without the response. */
@@ -224,7 +241,8 @@ final class SourceBatch {
     }
 
     private org.apache.kafka.common.compress.Compression codec() {
-        return org.apache.kafka.common.compress.Compression.of(kafka.compressionType()).build();
+        return org.apache.kafka.common.compress.Compression.of(kafka.compressionType())
+                .build();
     }
 
     private boolean isOld() {

@@ -32,6 +32,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Stream;
@@ -72,7 +73,9 @@ public final class SourceFile {
                 bootstrap().stream().map(Address::toString).collect(joining(",")));
         boolean hasLogin = readLogin();
         boolean hasTls = readTls(hasLogin);
-        settings.put(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, (hasLogin ? "SASL_" : "") + (hasTls ? "SSL" : "PLAINTEXT"));
+        settings.put(
+                CommonClientConfigs.SECURITY_PROTOCOL_CONFIG,
+                (hasLogin ? "SASL_" : "") + (hasTls ? "SSL" : "PLAINTEXT"));
     }
 
     /**
@@ -104,7 +107,9 @@ public final class SourceFile {
     }
 
     List<Address> bootstrap() {
-        return bootstrap.stream().map(one -> new Address(one.host(), one.firstPort())).toList();
+        return bootstrap.stream()
+                .map(one -> new Address(one.host(), one.firstPort()))
+                .toList();
     }
 
     /** Whether all files still have the bytes that were read. */
@@ -134,10 +139,13 @@ public final class SourceFile {
         if (!wanted.equalsIgnoreCase("true")) {
             throw keys.invalid("tls must be true or false");
         }
-        Optional<Path> password = keys.has(KEY_PASSWORD_FILE) ? Optional.of(watched(KEY_PASSWORD_FILE)) : Optional.empty();
+        Optional<Path> password =
+                keys.has(KEY_PASSWORD_FILE) ? Optional.of(watched(KEY_PASSWORD_FILE)) : Optional.empty();
         if (keys.has(CA_FILE)) {
             settings.put(SslConfigs.SSL_TRUSTSTORE_TYPE_CONFIG, "PEM");
-            settings.put(SslConfigs.SSL_TRUSTSTORE_CERTIFICATES_CONFIG, pemOf(Trust.authoritiesIn(watched(CA_FILE), password)));
+            settings.put(
+                    SslConfigs.SSL_TRUSTSTORE_CERTIFICATES_CONFIG,
+                    pemOf(Trust.authoritiesIn(watched(CA_FILE), password)));
         }
         if (keys.has(CERT_FILE) || keys.has(KEY_FILE)) {
             Path certificate = watched(CERT_FILE);
@@ -145,7 +153,9 @@ public final class SourceFile {
             own.requireFit(certificate, Certificates.Usage.CLIENT);
             settings.put(SslConfigs.SSL_KEYSTORE_TYPE_CONFIG, "PEM");
             settings.put(SslConfigs.SSL_KEYSTORE_CERTIFICATE_CHAIN_CONFIG, pemOf(own.chain()));
-            settings.put(SslConfigs.SSL_KEYSTORE_KEY_CONFIG, new Password(pemOf("PRIVATE KEY", own.key().getEncoded())));
+            settings.put(
+                    SslConfigs.SSL_KEYSTORE_KEY_CONFIG,
+                    new Password(pemOf("PRIVATE KEY", own.key().getEncoded())));
         }
         return true;
     }
@@ -177,7 +187,8 @@ public final class SourceFile {
 
     private String withPassword(Class<?> module) throws IOException {
         keys.refuse("only OAUTHBEARER takes a token", TOKEN_FILE);
-        String user = keys.get(USER).orElseThrow(() -> keys.invalid(USER + " is missing; set it to the name of the login"));
+        String user =
+                keys.get(USER).orElseThrow(() -> keys.invalid(USER + " is missing; set it to the name of the login"));
         if (keys.has(PASSWORD) == keys.has(PASSWORD_FILE)) {
             throw keys.invalid("set exactly one of " + PASSWORD + " and " + PASSWORD_FILE);
         }
@@ -186,7 +197,8 @@ public final class SourceFile {
                 .filter(line -> !line.isEmpty())
                 .toList();
         if (lines.size() != 1) {
-            throw keys.invalid("the file in " + PASSWORD_FILE + " has " + lines.size() + " lines; it must hold only the password");
+            throw keys.invalid(
+                    "the file in " + PASSWORD_FILE + " has " + lines.size() + " lines; it must hold only the password");
         }
         return module.getName() + " required username=" + quoted(user) + " password=" + quoted(lines.get(0)) + ";";
     }
@@ -198,7 +210,8 @@ public final class SourceFile {
 
     /** Shows no path before it has proved to be one. */
     private Path named(String key) throws IOException {
-        String value = keys.get(key).orElseThrow(() -> keys.invalid(key + " is missing; set it to the path of the file"));
+        String value =
+                keys.get(key).orElseThrow(() -> keys.invalid(key + " is missing; set it to the path of the file"));
         try {
             Path file = path.toAbsolutePath().resolveSibling(value);
             if (FileKind.of(file) == FileKind.FILE) {
@@ -207,7 +220,8 @@ public final class SourceFile {
         } catch (InvalidPathException notAPath) {
             throw keys.invalid(key + " is no path that this system can open; check its characters");
         } catch (UncheckedIOException failure) {
-            throw new IOException(path + ": the file in " + key + " " + TextFile.whyUnreadable(failure.getCause()));
+            throw new IOException(path + ": the file in " + key + " "
+                    + TextFile.whyUnreadable(Objects.requireNonNull(failure.getCause())));
         }
         throw keys.invalid(key + " names no file; a relative path begins in the directory of this file");
     }
@@ -236,12 +250,16 @@ public final class SourceFile {
             kind = FileKind.of(file);
             bytes = kind == FileKind.FILE ? TextFile.bytesOf(file, MAX_FILE_BYTES) : new byte[0];
         } catch (UncheckedIOException failure) {
-            throw new IOException(file + " " + TextFile.whyUnreadable(failure.getCause()), failure);
+            throw new IOException(
+                    file + " " + TextFile.whyUnreadable(Objects.requireNonNull(failure.getCause())), failure);
         } catch (IOException failure) {
             throw new IOException(file + " " + TextFile.whyUnreadable(failure), failure);
         }
         if (kind != FileKind.FILE) {
-            throw new IOException(file + (kind == FileKind.ABSENT ? " does not exist; create it" : " is no regular file; replace it with one"));
+            throw new IOException(file
+                    + (kind == FileKind.ABSENT
+                            ? " does not exist; create it"
+                            : " is no regular file; replace it with one"));
         }
         if (bytes.length > MAX_FILE_BYTES) {
             throw new IOException(file + " is larger than 1 MiB; check that it is the right file");
@@ -262,6 +280,7 @@ public final class SourceFile {
     }
 
     private static String pemOf(String label, byte[] der) {
-        return "-----BEGIN " + label + "-----\n" + Base64.getEncoder().encodeToString(der) + "\n-----END " + label + "-----\n";
+        return "-----BEGIN " + label + "-----\n" + Base64.getEncoder().encodeToString(der) + "\n-----END " + label
+                + "-----\n";
     }
 }

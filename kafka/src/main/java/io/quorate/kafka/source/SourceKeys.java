@@ -28,7 +28,18 @@ final class SourceKeys {
     static final String TOKEN_FILE = "sasl.token_file";
 
     static final List<String> ALL = List.of(
-            BOOTSTRAP, ALLOW, TLS, CA_FILE, CERT_FILE, KEY_FILE, KEY_PASSWORD_FILE, MECHANISM, USER, PASSWORD, PASSWORD_FILE, TOKEN_FILE);
+            BOOTSTRAP,
+            ALLOW,
+            TLS,
+            CA_FILE,
+            CERT_FILE,
+            KEY_FILE,
+            KEY_PASSWORD_FILE,
+            MECHANISM,
+            USER,
+            PASSWORD,
+            PASSWORD_FILE,
+            TOKEN_FILE);
 
     private final Path file;
     private final Map<String, String> values = new HashMap<>();

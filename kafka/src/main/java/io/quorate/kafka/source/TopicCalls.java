@@ -48,11 +48,15 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
         return describe(topics, brokers.describers(connections.file()), brokers.lossesSoFar());
     }
 
-    private CompletableFuture<Description> describe(Optional<Set<String>> topics, List<Address> addresses, IntToLongFunction losses) {
+    private CompletableFuture<Description> describe(
+            Optional<Set<String>> topics, List<Address> addresses, IntToLongFunction losses) {
         Address address = addresses.get(0);
         MetadataRequestData request = new MetadataRequestData()
                 .setAllowAutoTopicCreation(false)
-                .setTopics(topics.map(names -> names.stream().map(name -> new MetadataRequestTopic().setName(name)).toList()).orElse(null));
+                .setTopics(topics.map(names -> names.stream()
+                                .map(name -> new MetadataRequestTopic().setName(name))
+                                .toList())
+                        .orElse(null));
         long now = System.nanoTime();
         return connections
                 .send(
@@ -66,7 +70,8 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
                     }
                     brokers.onNoDescription(address);
                     // The other brokers would repeat these answers, and may count the wrong passwords.
-                    boolean isFinal = failure instanceof Connections.LoginException || failure instanceof Connections.TooLargeException;
+                    boolean isFinal = failure instanceof Connections.LoginException
+                            || failure instanceof Connections.TooLargeException;
                     return isFinal || addresses.size() == 1 || System.nanoTime() - deadlineNanos >= 0
                             ? CompletableFuture.<Description>failedFuture(failure)
                             : describe(topics, addresses.subList(1, addresses.size()), losses);
@@ -74,11 +79,15 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
                 .thenCompose(next -> next);
     }
 
-    private Description read(MetadataResponseData response, Optional<Set<String>> asked, Address describer, IntToLongFunction losses) {
-        if (response.errorCode() != Errors.NONE.code() || response.clusterId() == null || response.brokers().isEmpty()) {
+    private Description read(
+            MetadataResponseData response, Optional<Set<String>> asked, Address describer, IntToLongFunction losses) {
+        if (response.errorCode() != Errors.NONE.code()
+                || response.clusterId() == null
+                || response.brokers().isEmpty()) {
             // A broker that has just started knows no topic either.
             brokers.onNoDescription(describer);
-            throw RefusedException.unavailable("the broker at " + describer + " does not know its cluster; wait until it has started");
+            throw RefusedException.unavailable(
+                    "the broker at " + describer + " does not know its cluster; wait until it has started");
         }
         Map<Integer, Address> addresses = new TreeMap<>();
         response.brokers().forEach(broker -> addresses.put(broker.nodeId(), new Address(broker.host(), broker.port())));
@@ -89,8 +98,12 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
             unanswered.remove(topic.name());
             if (topic.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
                 RefusedException.check(topic.errorCode(), "Describe", "topic " + topic.name());
-                String id = topic.topicId().equals(Uuid.ZERO_UUID) ? "" : topic.topicId().toString();
-                topics.put(topic.name(), new Topic(topic.name(), id, topic.isInternal(), leadersOf(topic, addresses.keySet(), losses)));
+                String id = topic.topicId().equals(Uuid.ZERO_UUID)
+                        ? ""
+                        : topic.topicId().toString();
+                topics.put(
+                        topic.name(),
+                        new Topic(topic.name(), id, topic.isInternal(), leadersOf(topic, addresses.keySet(), losses)));
             }
         }
         requireNone(unanswered);
@@ -101,17 +114,21 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
         Map<Integer, Leader> leaders = new TreeMap<>();
         for (MetadataResponsePartition partition : topic.partitions()) {
             int broker = listed.contains(partition.leaderId()) ? partition.leaderId() : -1;
-            leaders.put(partition.partitionIndex(), new Leader(broker, partition.leaderEpoch(), losses.applyAsLong(broker)));
+            leaders.put(
+                    partition.partitionIndex(),
+                    new Leader(broker, partition.leaderEpoch(), losses.applyAsLong(broker)));
         }
         if (leaders.isEmpty() || !IntStream.range(0, leaders.size()).allMatch(leaders::containsKey)) {
-            throw RefusedException.unavailable("the source lists only some partitions of topic " + topic.name() + "; wait until it has created all");
+            throw RefusedException.unavailable("the source lists only some partitions of topic " + topic.name()
+                    + "; wait until it has created all");
         }
         return List.copyOf(leaders.values());
     }
 
     CompletableFuture<Map<String, Map<String, String>>> readSettings(Set<String> topics) {
         return describe(Optional.of(Set.of())).thenCompose(source -> {
-            Route route = new Route(source.describer(), Kind.SHORT, Optional.of(source.cluster().id()));
+            Route route = new Route(
+                    source.describer(), Kind.SHORT, Optional.of(source.cluster().id()));
             Map<String, Map<String, String>> settings = new TreeMap<>();
             AnswerSize size = new AnswerSize("the settings of the topics");
             return Requests.all(Requests.split(List.copyOf(topics), TOPICS_PER_REQUEST), some -> connections
@@ -120,7 +137,9 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
                                     .results()
                                     .forEach(result -> settings.put(result.resourceName(), settingsOf(result, size)))))
                     .thenApply(done -> {
-                        requireNone(topics.stream().filter(topic -> !settings.containsKey(topic)).toList());
+                        requireNone(topics.stream()
+                                .filter(topic -> !settings.containsKey(topic))
+                                .toList());
                         return settings;
                     });
         });
@@ -149,7 +168,8 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
 
     private static void requireNone(Collection<String> unanswered) {
         if (!unanswered.isEmpty()) {
-            throw RefusedException.unavailable("the source's answer lacks topic " + unanswered.iterator().next() + "; check its brokers");
+            throw RefusedException.unavailable(
+                    "the source's answer lacks topic " + unanswered.iterator().next() + "; check its brokers");
         }
     }
 }

@@ -46,7 +46,11 @@ class FetchedBatchesTest {
             SourceLog log = SourceLog.generate(seed);
             Random random = new Random(seed);
             long start = Math.max(0, log.batches.get(random.nextInt(10)).nextOffset() - 1 - random.nextInt(6));
-            long end = log.batches.stream().mapToLong(SourceLog.Batch::nextOffset).filter(next -> next <= log.stableOffset()).max().orElse(0);
+            long end = log.batches.stream()
+                    .mapToLong(SourceLog.Batch::nextOffset)
+                    .filter(next -> next <= log.stableOffset())
+                    .max()
+                    .orElse(0);
             Map<Long, String> copied = new TreeMap<>();
             long offset = start;
             while (offset < end) {
@@ -54,7 +58,11 @@ class FetchedBatchesTest {
                 assertFalse(pieces.isEmpty(), "seed " + seed + " stalls at " + offset);
                 for (Piece piece : pieces) {
                     assertTrue(piece.nextOffset() > offset && piece.nextOffset() <= end, "seed " + seed);
-                    assertTrue(log.batches.stream().anyMatch(batch -> batch.nextOffset() == piece.nextOffset() && batch.epoch() == piece.epoch()), "seed " + seed);
+                    assertTrue(
+                            log.batches.stream()
+                                    .anyMatch(batch ->
+                                            batch.nextOffset() == piece.nextOffset() && batch.epoch() == piece.epoch()),
+                            "seed " + seed);
                     copied.putAll(recordsOf(piece, offset));
                     offset = piece.nextOffset();
                 }
@@ -72,7 +80,8 @@ class FetchedBatchesTest {
         ByteBuffer batch = log.batches.get(0).bytes();
         batch.put(61, (byte) 0).putInt(17, (int) Crc32C.compute(batch, 21, batch.limit() - 21));
 
-        Payload stored = piecesOf(0, log.fetch(0, ALL)).get(0).batch().orElseThrow().payload();
+        Payload stored =
+                piecesOf(0, log.fetch(0, ALL)).get(0).batch().orElseThrow().payload();
 
         assertEquals(batch.duplicate().position(61), stored.asReadOnlyBuffer().position(61));
         assertEquals(stored.size(), stored.array().length);
@@ -94,7 +103,10 @@ class FetchedBatchesTest {
             List<Piece> pieces = piecesOf(0, log.fetch(0, ALL));
 
             assertEquals(before, pieces.get(pieces.size() - 1).nextOffset(), "seed " + seed);
-            assertEquals(Reason.CORRUPT_BATCH, refusalOf(before, log.fetch(before, ALL)).reason(), "seed " + seed);
+            assertEquals(
+                    Reason.CORRUPT_BATCH,
+                    refusalOf(before, log.fetch(before, ALL)).reason(),
+                    "seed " + seed);
         }
     }
 
@@ -113,7 +125,9 @@ class FetchedBatchesTest {
             try {
                 piecesOf(0, log.fetch(0, ALL));
             } catch (RefusedException refusal) {
-                assertNotEquals(Reason.SOURCE_UNAVAILABLE, RefusedException.refusalOf(refusal).reason());
+                assertNotEquals(
+                        Reason.SOURCE_UNAVAILABLE,
+                        RefusedException.refusalOf(refusal).reason());
                 refused++;
             }
         }
@@ -130,7 +144,16 @@ class FetchedBatchesTest {
                 log.add(2, CompressionType.NONE, -1, false);
                 log.nextOffset -= overlap;
                 SimpleRecord record = new SimpleRecord(SourceLog.TIME, new byte[1]);
-                log.add(MemoryRecords.withRecords((byte) magic, log.nextOffset, Compression.gzip().build(), TimestampType.CREATE_TIME, record, record, record), 200);
+                log.add(
+                        MemoryRecords.withRecords(
+                                (byte) magic,
+                                log.nextOffset,
+                                Compression.gzip().build(),
+                                TimestampType.CREATE_TIME,
+                                record,
+                                record,
+                                record),
+                        200);
 
                 Refusal refusal = refusalOf(100, log.fetch(100, ALL));
 
@@ -146,10 +169,15 @@ class FetchedBatchesTest {
         SourceLog log = new SourceLog(1);
         log.add(2, CompressionType.NONE, -1, false);
         long before = log.nextOffset;
-        log.add(MemoryRecords.withRecords(before, Compression.NONE, new SimpleRecord(new byte[SourceCalls.MAX_BATCH_BYTES])), 1);
+        log.add(
+                MemoryRecords.withRecords(
+                        before, Compression.NONE, new SimpleRecord(new byte[SourceCalls.MAX_BATCH_BYTES])),
+                1);
 
         assertEquals(1, piecesOf(0, log.fetch(0, ALL)).size());
-        assertEquals(Reason.RECORD_TOO_LARGE, refusalOf(before, log.fetch(before, ALL)).reason());
+        assertEquals(
+                Reason.RECORD_TOO_LARGE,
+                refusalOf(before, log.fetch(before, ALL)).reason());
     }
 
     @Test
@@ -159,7 +187,15 @@ class FetchedBatchesTest {
         for (int magic = 0; magic <= 2; magic++) {
             for (int codec = 1; codec <= (magic == 2 ? 4 : 3); codec++) {
                 SourceLog log = new SourceLog(1);
-                log.add(MemoryRecords.withRecords((byte) magic, 0, Compression.of(CompressionType.forId(codec)).build(), TimestampType.CREATE_TIME, large, large), 2);
+                log.add(
+                        MemoryRecords.withRecords(
+                                (byte) magic,
+                                0,
+                                Compression.of(CompressionType.forId(codec)).build(),
+                                TimestampType.CREATE_TIME,
+                                large,
+                                large),
+                        2);
 
                 Refusal refusal = refusalOf(1, log.fetch(1, ALL));
 
@@ -174,12 +210,17 @@ class FetchedBatchesTest {
         SourceLog log = new SourceLog(1);
         SimpleRecord large = new SimpleRecord(SourceLog.TIME, new byte[FetchedBatches.MAX_OPENED_BYTES / 4]);
         for (int i = 0; i < 6; i++) {
-            log.add(MemoryRecords.withRecords((byte) 1, i, Compression.lz4().build(), TimestampType.CREATE_TIME, large), 1);
+            log.add(
+                    MemoryRecords.withRecords((byte) 1, i, Compression.lz4().build(), TimestampType.CREATE_TIME, large),
+                    1);
         }
         FetchedBatches response = new FetchedBatches();
 
         assertEquals(4, response.piecesOf(PARTITION, 0, log.fetch(0, ALL)).size());
-        assertEquals(0, response.piecesOf(new Partition("orders", 4), 0, log.fetch(0, ALL)).size());
+        assertEquals(
+                0,
+                response.piecesOf(new Partition("orders", 4), 0, log.fetch(0, ALL))
+                        .size());
         assertEquals(2, piecesOf(4, log.fetch(4, ALL)).size());
     }
 
@@ -201,14 +242,20 @@ class FetchedBatchesTest {
         RecordBatch batch = stored.open();
         for (RecordCursor record = batch.cursor(); record.next(); ) {
             long own = record.hasTimestamp() ? record.timestamp() : -1;
-            records.put(record.offset(), SourceLog.show(
-                    stored.appendTimeMillis() == 0 ? own : stored.appendTimeMillis(),
-                    record.hasKey() ? record.key() : null,
-                    record.hasValue() ? record.value() : null,
-                    record.headers().stream().map(header -> header.name() + Arrays.toString(header.hasValue() ? header.value() : null)).collect(Collectors.joining())));
+            records.put(
+                    record.offset(),
+                    SourceLog.show(
+                            stored.appendTimeMillis() == 0 ? own : stored.appendTimeMillis(),
+                            record.hasKey() ? record.key() : null,
+                            record.hasValue() ? record.value() : null,
+                            record.headers().stream()
+                                    .map(header ->
+                                            header.name() + Arrays.toString(header.hasValue() ? header.value() : null))
+                                    .collect(Collectors.joining())));
         }
         assertEquals(0, batch.header().producerId());
-        assertEquals(List.of(stored.baseOffset(), stored.nextOffset() - 1), List.of(records.firstKey(), records.lastKey()));
+        assertEquals(
+                List.of(stored.baseOffset(), stored.nextOffset() - 1), List.of(records.firstKey(), records.lastKey()));
         assertEquals(stored.recordCount(), records.size());
         assertTrue(stored.baseOffset() >= fromOffset && stored.nextOffset() <= piece.nextOffset());
         return records;

@@ -36,9 +36,11 @@ class SourceFileTest {
     @Test
     @DisplayName("is read with a byte order mark, CRLF, comments and spaces, also as UTF-16")
     void oddButOrdinary() throws IOException {
-        String text = "\uFEFF# old cluster\r\n\r\n  bootstrap.servers =  A.example:9092 , [::1]:9093,\t\r\ntls = TRUE \r\nallow=\r\n";
+        String text =
+                "\uFEFF# old cluster\r\n\r\n  bootstrap.servers =  A.example:9092 , [::1]:9093,\t\r\ntls = TRUE \r\nallow=\r\n";
         for (byte[] bytes : List.of(text.getBytes(UTF_8), text.substring(1).getBytes(UTF_16))) {
-            Properties read = SourceFile.read(Files.write(directory.resolve("old.properties"), bytes)).clientProperties();
+            Properties read = SourceFile.read(Files.write(directory.resolve("old.properties"), bytes))
+                    .clientProperties();
 
             assertEquals(Map.of("bootstrap.servers", "a.example:9092,[::1]:9093", "security.protocol", "SSL"), read);
         }
@@ -47,30 +49,52 @@ class SourceFileTest {
     @Test
     @DisplayName("gives each password to Kafka's login as it stands")
     void passwords() throws IOException {
-        List<String> parts = List.of("\"", "'", "\\", "\\n", "\\u0041", ";", "=", "#", "//", "/*", " ", "\t", "ü", "密", "😀", "${x}", "7");
+        List<String> parts = List.of(
+                "\"", "'", "\\", "\\n", "\\u0041", ";", "=", "#", "//", "/*", " ", "\t", "ü", "密", "😀", "${x}", "7");
         Random random = new Random(1);
         for (int i = 0; i < 200; i++) {
-            String password = random.ints(1 + i % 8, 0, parts.size()).mapToObj(parts::get).collect(Collectors.joining());
+            String password =
+                    random.ints(1 + i % 8, 0, parts.size()).mapToObj(parts::get).collect(Collectors.joining());
             Files.writeString(directory.resolve("password"), "\uFEFF" + password + "\r\n");
             String login = BOOTSTRAP + "tls=false\nsasl.mechanism=scram-sha-512\nsasl.user=a\"n\\n\n";
 
-            assertEquals(Map.of("username", "a\"n\\n", "password", password), loginOf(read(login + "sasl.password_file=password")));
+            assertEquals(
+                    Map.of("username", "a\"n\\n", "password", password),
+                    loginOf(read(login + "sasl.password_file=password")));
             if (!password.isBlank()) {
-                assertEquals(password.strip(), loginOf(read(login + "sasl.password=" + password)).get("password"));
+                assertEquals(
+                        password.strip(),
+                        loginOf(read(login + "sasl.password=" + password)).get("password"));
             }
         }
     }
 
     @ParameterizedTest
     @CsvSource({
-        "kafka,9092,true", "KAFKA,9092,true", "kafka,9093,false", "\u212Aafka,9092,false", "xkafka,9092,false",
-        "b1.example.com,9092,true", "a.b.example.com,9094,true", "b1.example.com,9091,false", "b1.example.com,9095,false",
-        "example.com,9092,false", "badexample.com,9092,false", "b1.example.com.test,9092,false", "a/b.example.com,9092,false",
-        "10.0.0.7,1,true", "10.0.0.70,1,false", "fd00::1,2,true", "'',9092,false"
+        "kafka,9092,true",
+        "KAFKA,9092,true",
+        "kafka,9093,false",
+        "\u212Aafka,9092,false",
+        "xkafka,9092,false",
+        "b1.example.com,9092,true",
+        "a.b.example.com,9094,true",
+        "b1.example.com,9091,false",
+        "b1.example.com,9095,false",
+        "example.com,9092,false",
+        "badexample.com,9092,false",
+        "b1.example.com.test,9092,false",
+        "a/b.example.com,9092,false",
+        "10.0.0.7,1,true",
+        "10.0.0.70,1,false",
+        "fd00::1,2,true",
+        "'',9092,false"
     })
     @DisplayName("allows its bootstrap addresses and its list, and nothing else")
     void allows(String host, int port, boolean isAllowed) throws IOException {
-        assertEquals(isAllowed, read(BOOTSTRAP + "allow=*.example.com:9092-9094, 10.0.0.7:1 [FD00::1]:2").allows(host, port));
+        assertEquals(
+                isAllowed,
+                read(BOOTSTRAP + "allow=*.example.com:9092-9094, 10.0.0.7:1 [FD00::1]:2")
+                        .allows(host, port));
     }
 
     @ParameterizedTest
@@ -104,7 +128,8 @@ class SourceFileTest {
     void mistakes(String lines, String problem) throws IOException {
         Files.writeString(directory.resolve("two-lines"), SECRET + "\n" + SECRET);
 
-        Exception refusal = assertThrows(Exception.class, () -> read(BOOTSTRAP + lines.replace('~', '\n').replace("SECRET", SECRET)));
+        Exception refusal = assertThrows(
+                Exception.class, () -> read(BOOTSTRAP + lines.replace('~', '\n').replace("SECRET", SECRET)));
 
         assertTrue(refusal.getMessage().contains(problem), refusal.getMessage());
         assertFalse(refusal.getMessage().contains(SECRET), refusal.getMessage());
@@ -137,7 +162,11 @@ class SourceFileTest {
     }
 
     private static Map<String, ?> loginOf(SourceFile file) {
-        Map<String, Object> settings = Map.of("sasl.jaas.config", file.clientProperties().get("sasl.jaas.config"));
-        return JaasContext.loadClientContext(settings).configurationEntries().get(0).getOptions();
+        Map<String, Object> settings =
+                Map.of("sasl.jaas.config", file.clientProperties().get("sasl.jaas.config"));
+        return JaasContext.loadClientContext(settings)
+                .configurationEntries()
+                .get(0)
+                .getOptions();
     }
 }

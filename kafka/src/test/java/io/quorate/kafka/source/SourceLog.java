@@ -61,7 +61,12 @@ final class SourceLog {
             CompressionType codec = CompressionType.forId(random.nextInt(5));
             long producer = random.nextInt(3);
             switch (random.nextInt(10)) {
-                case 0 -> log.add(random.nextInt(2), codec == CompressionType.ZSTD ? CompressionType.LZ4 : codec, -1, random.nextBoolean());
+                case 0 ->
+                    log.add(
+                            random.nextInt(2),
+                            codec == CompressionType.ZSTD ? CompressionType.LZ4 : codec,
+                            -1,
+                            random.nextBoolean());
                 case 1 -> log.addEmpty();
                 case 2, 3 -> log.end(producer, random.nextBoolean());
                 case 4, 5, 6 -> log.add(2, codec, producer, random.nextInt(3) == 0);
@@ -80,7 +85,9 @@ final class SourceLog {
                 new ByteBufferOutputStream(1024),
                 (byte) magic,
                 Compression.of(codec).build(),
-                magic == 0 ? TimestampType.NO_TIMESTAMP_TYPE : hasAppendTime ? TimestampType.LOG_APPEND_TIME : TimestampType.CREATE_TIME,
+                magic == 0
+                        ? TimestampType.NO_TIMESTAMP_TYPE
+                        : hasAppendTime ? TimestampType.LOG_APPEND_TIME : TimestampType.CREATE_TIME,
                 nextOffset,
                 hasAppendTime ? APPEND_TIME : -1,
                 !hasProducer ? -1 : producer >= 0 ? producer : random.nextInt(3),
@@ -102,15 +109,27 @@ final class SourceLog {
                 byte[] value = someBytes();
                 byte[] header = someBytes();
                 boolean hasHeader = magic == 2 && random.nextBoolean();
-                builder.appendWithOffset(last, timestamp, key, value, hasHeader ? new Header[] {new RecordHeader("é", header)} : new Header[0]);
-                records.put(last, show(hasAppendTime ? APPEND_TIME : timestamp, key, value, hasHeader ? "é" + Arrays.toString(header) : ""));
+                builder.appendWithOffset(
+                        last,
+                        timestamp,
+                        key,
+                        value,
+                        hasHeader ? new Header[] {new RecordHeader("é", header)} : new Header[0]);
+                records.put(
+                        last,
+                        show(
+                                hasAppendTime ? APPEND_TIME : timestamp,
+                                key,
+                                value,
+                                hasHeader ? "é" + Arrays.toString(header) : ""));
             }
         }
         if (magic == 2) {
             last = nextOffset + span - 1;
             builder.overrideLastOffset(last);
         }
-        Batch batch = new Batch(last + 1, magic == 2 ? epoch : -1, builder.build().buffer(), records);
+        Batch batch =
+                new Batch(last + 1, magic == 2 ? epoch : -1, builder.build().buffer(), records);
         if (producer >= 0) {
             firstOffsets.putIfAbsent(producer, nextOffset);
             undecided.computeIfAbsent(producer, none -> new ArrayList<>()).add(batch);
@@ -128,7 +147,19 @@ final class SourceLog {
         ByteBuffer bytes = ByteBuffer.allocate(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
         boolean isMarker = random.nextBoolean();
         long last = nextOffset + (isMarker ? 0 : random.nextInt(4));
-        DefaultRecordBatch.writeEmptyHeader(bytes, (byte) 2, random.nextInt(3), (short) 3, 17, nextOffset, last, epoch, TimestampType.CREATE_TIME, TIME, isMarker, isMarker);
+        DefaultRecordBatch.writeEmptyHeader(
+                bytes,
+                (byte) 2,
+                random.nextInt(3),
+                (short) 3,
+                17,
+                nextOffset,
+                last,
+                epoch,
+                TimestampType.CREATE_TIME,
+                TIME,
+                isMarker,
+                isMarker);
         append(new Batch(last + 1, epoch, bytes.flip(), Map.of()));
     }
 
@@ -139,7 +170,8 @@ final class SourceLog {
             aborts.add(new Abort(producer, first, nextOffset));
             decided.forEach(batch -> batch.records().clear());
         }
-        EndTransactionMarker marker = new EndTransactionMarker(commits ? ControlRecordType.COMMIT : ControlRecordType.ABORT, 0);
+        EndTransactionMarker marker =
+                new EndTransactionMarker(commits ? ControlRecordType.COMMIT : ControlRecordType.ABORT, 0);
         add(MemoryRecords.withEndTransactionMarker(nextOffset, TIME, epoch, producer, (short) 3, marker), 1);
     }
 
@@ -160,19 +192,23 @@ final class SourceLog {
 
     /** Answers as a broker does, but also with the batches after the stable offset. */
     PartitionData fetch(long offset, int maxBytes) {
-        List<Batch> served = batches.stream().filter(batch -> batch.nextOffset() > offset).toList();
-        ByteBuffer bytes = ByteBuffer.allocate(served.stream().mapToInt(batch -> batch.bytes().remaining()).sum());
+        List<Batch> served =
+                batches.stream().filter(batch -> batch.nextOffset() > offset).toList();
+        ByteBuffer bytes = ByteBuffer.allocate(
+                served.stream().mapToInt(batch -> batch.bytes().remaining()).sum());
         served.forEach(batch -> bytes.put(batch.bytes().duplicate()));
         int firstBytes = served.isEmpty() ? 0 : served.get(0).bytes().remaining();
         List<AbortedTransaction> listed = new ArrayList<>();
         aborts.stream()
                 .filter(abort -> abort.markerOffset() >= offset)
-                .forEach(abort -> listed.add(new AbortedTransaction().setProducerId(abort.producer()).setFirstOffset(abort.firstOffset())));
+                .forEach(abort -> listed.add(
+                        new AbortedTransaction().setProducerId(abort.producer()).setFirstOffset(abort.firstOffset())));
         Collections.shuffle(listed, random);
         return new PartitionData()
                 .setLastStableOffset(stableOffset())
                 .setAbortedTransactions(listed)
-                .setRecords(MemoryRecords.readableRecords(bytes.slice(0, Math.min(bytes.capacity(), Math.max(firstBytes, maxBytes)))));
+                .setRecords(MemoryRecords.readableRecords(
+                        bytes.slice(0, Math.min(bytes.capacity(), Math.max(firstBytes, maxBytes)))));
     }
 
     static String show(long timestamp, byte[] key, byte[] value, String headers) {
@@ -180,6 +216,8 @@ final class SourceLog {
     }
 
     private byte[] someBytes() {
-        return random.nextInt(5) == 0 ? null : String.valueOf(random.nextInt(100)).repeat(random.nextInt(5)).getBytes(UTF_8);
+        return random.nextInt(5) == 0
+                ? null
+                : String.valueOf(random.nextInt(100)).repeat(random.nextInt(5)).getBytes(UTF_8);
     }
 }

@@ -35,19 +35,29 @@ public final class ConfiguredSources implements LinkSources {
     @Override
     public Result<SourceCalls> open(String source) {
         if (!NAME.matcher(source).matches()) {
-            return refused(Reason.INVALID_ARGUMENT, "the name of a source has 1 to 200 letters, digits, '.', '_' or '-', and begins with"
-                    + " neither '.' nor '-'; give the name of its file without .properties");
+            return refused(
+                    Reason.INVALID_ARGUMENT,
+                    "the name of a source has 1 to 200 letters, digits, '.', '_' or '-', and begins with"
+                            + " neither '.' nor '-'; give the name of its file without .properties");
         }
         String file = source + ".properties";
         if (directory.isEmpty()) {
-            return refused(Reason.SOURCE_UNAVAILABLE, "node " + nodeId + " may call no source; set links.sources_dir on each node to a directory with the file "
-                    + file + ", and restart the node");
+            return refused(
+                    Reason.SOURCE_UNAVAILABLE,
+                    "node " + nodeId
+                            + " may call no source; set links.sources_dir on each node to a directory with the file "
+                            + file + ", and restart the node");
         }
-        Optional<SourceProtocol> protocol = ServiceLoader.load(SourceProtocol.class, SourceProtocol.class.getClassLoader()).findFirst();
+        Optional<SourceProtocol> protocol = ServiceLoader.load(
+                        SourceProtocol.class, SourceProtocol.class.getClassLoader())
+                .findFirst();
         if (protocol.isEmpty()) {
-            return refused(Reason.SOURCE_UNAVAILABLE, "node " + nodeId + " lacks the library quorate-kafka, which links need; add it to the class path");
+            return refused(
+                    Reason.SOURCE_UNAVAILABLE,
+                    "node " + nodeId + " lacks the library quorate-kafka, which links need; add it to the class path");
         }
-        return new Result.Ok<>(protocol.get().open(directory.get().resolve(file), "quorate-n" + nodeId + "-source-" + source));
+        return new Result.Ok<>(
+                protocol.get().open(directory.get().resolve(file), "quorate-n" + nodeId + "-source-" + source));
     }
 
     private static Result<SourceCalls> refused(Reason reason, String message) {

@@ -16,10 +16,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("The sources of a node")
 class ConfiguredSourcesTest {
     @ParameterizedTest
-    @ValueSource(strings = {"", "..", "../old", "a/../../old", "/etc/old", "a\\b", "C:old", "old\n", "old\0", ".hidden"})
+    @ValueSource(
+            strings = {"", "..", "../old", "a/../../old", "/etc/old", "a\\b", "C:old", "old\n", "old\0", ".hidden"})
     @DisplayName("have no name that could leave their directory")
     void names(String name) {
-        assertTrue(new ConfiguredSources(Optional.of(Path.of("sources")), 2).open(name).isRefusedAs(Reason.INVALID_ARGUMENT));
+        assertTrue(new ConfiguredSources(Optional.of(Path.of("sources")), 2)
+                .open(name)
+                .isRefusedAs(Reason.INVALID_ARGUMENT));
     }
 
     @Test
