@@ -303,11 +303,11 @@ class ArchitectureTest {
                         "no other module uses it, or Kafka's classes",
                         noClasses().that().resideOutsideOfPackage(KAFKA).should(use(KAFKA, "org.apache.kafka.."))),
                 rule(
-                        "it uses only the lowest layer of kafka-clients, which changes least",
+                        "its server uses only the lowest layer of kafka-clients, which changes least",
                         noClasses()
                                 .that()
-                                // The proof of a link must read the source as an application does.
-                                .resideOutsideOfPackage("io.quorate.kafka.proof..")
+                                // A link is a client of its source, and its proof must read that as an application does.
+                                .resideOutsideOfPackages("io.quorate.kafka.source", "io.quorate.kafka.proof..")
                                 .should(use(resideInAnyPackage("org.apache.kafka..")
                                         .and(not(resideInAnyPackage(
                                                 "org.apache.kafka.common",

@@ -15,8 +15,8 @@ record Addresses(String host, int firstPort, int lastPort) {
     private static final String NAME = "[a-z0-9_][a-z0-9_.-]{0,254}";
 
     /** The last label of a domain begins with a letter, so that {@code *.1} cannot stand for IP addresses. */
-    private static final Pattern ENTRY = Pattern.compile("(?:\\[([0-9a-f.]*:[0-9a-f:.]+)]|(" + NAME + "|\\*\\.(?:" + NAME
-            + "\\.)?[a-z][a-z0-9_-]*\\.?)):([0-9]{1,5})(?:-([0-9]{1,5}))?");
+    private static final Pattern ENTRY = Pattern.compile("(?:\\[([0-9a-f.]*:[0-9a-f:.]+)]|(" + NAME + "|\\*\\.(?:"
+            + NAME + "\\.)?[a-z][a-z0-9_-]*\\.?)):([0-9]{1,5})(?:-([0-9]{1,5}))?");
 
     static Optional<Addresses> parse(String entry) {
         Matcher parts = ENTRY.matcher(entry.toLowerCase(Locale.ROOT));
@@ -27,11 +27,6 @@ record Addresses(String host, int firstPort, int lastPort) {
         int last = parts.group(4) == null ? first : Integer.parseInt(parts.group(4));
         return Optional.of(new Addresses(parts.group(parts.group(1) == null ? 2 : 1), first, last))
                 .filter(parsed -> first >= 1 && first <= last && last <= 65_535);
-    }
-
-    /** Writes an address as a list has it. */
-    static String textOf(String host, int port) {
-        return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
     }
 
     boolean isSingle() {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
+import io.quorate.node.server.links.ConfiguredSources;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.BindableService;
@@ -198,7 +199,8 @@ public final class QuorateServer implements AutoCloseable {
     /** Starts a server that has only these features. */
     public static QuorateServer start(
             ServerOptions options, UnaryOperator<NodeRuntime.Seams> wrap, List<Plugin> plugins) {
-        QuorateServer server = new QuorateServer(options, plugins);
+        QuorateServer server = new QuorateServer(
+ options, Plugins.calling(ConfiguredSources.of(options.configuration(), options.node().nodeId().value()), plugins));
         try {
             server.open(wrap);
             return server;

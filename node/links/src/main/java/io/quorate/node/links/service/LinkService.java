@@ -91,6 +91,7 @@ public final class LinkService implements NodeService {
         this.releases = new Releases(node.partitions());
         this.requests = new LinkRequests(node, sources, this::leaderOf);
         coordinators.holdWhile(topic -> node.registry().links().isLinked(topic));
+        node.factory().findLinksIn(partition -> node.registry().links().whyNotWritable(partition.topic()).isPresent());
         Copies.REPORT.register(node.questions(), (request, answer) -> answer.accept(new Result.Ok<>(report(request.getLink()))));
     }
 
