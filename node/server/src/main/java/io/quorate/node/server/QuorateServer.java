@@ -200,7 +200,7 @@ public final class QuorateServer implements AutoCloseable {
     public static QuorateServer start(
             ServerOptions options, UnaryOperator<NodeRuntime.Seams> wrap, List<Plugin> plugins) {
         QuorateServer server = new QuorateServer(
- options, Plugins.calling(ConfiguredSources.of(options.configuration(), options.node().nodeId().value()), plugins));
+ options, Plugins.calling(ConfiguredSources.of(options.configuration(), options.settings().nodeId().value()), plugins));
         try {
             server.open(wrap);
             return server;

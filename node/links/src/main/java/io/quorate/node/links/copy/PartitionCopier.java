@@ -8,7 +8,7 @@ import io.quorate.node.links.source.SourceCalls.Fetched;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.links.source.SourceCalls.Leader;
 import io.quorate.node.replication.link.LinkProgress;
-import io.quorate.v1.LinkState;
+import io.quorate.node.replication.link.LinkState;
 import io.quorate.node.replication.link.LinkStep;
 import java.util.List;
 import io.quorate.node.cluster.service.NodeContext;

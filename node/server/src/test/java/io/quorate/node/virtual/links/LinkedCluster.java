@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.links;
+
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import io.quorate.v1.CreateLinkRequest;
+import io.quorate.v1.CreateLinkResponse;
+import io.quorate.v1.DeleteLinkRequest;
+import io.quorate.node.groups.api.GroupOffsets;
+import io.quorate.wire.InvalidBatchException;
+import io.quorate.node.links.api.LinkApi;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkSelection;
+import io.quorate.v1.LinkedTopic;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import io.quorate.node.server.features.Plugins;
+import java.util.function.Predicate;
+import io.quorate.raft.Prng;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.wire.RecordCursor;
+import io.quorate.node.api.Result;
+import java.util.SortedMap;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualGroup;
+import io.quorate.node.virtual.VirtualNode;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.virtual.VirtualCluster.Answer;
+
+/** Three nodes in virtual time, whose link "old" copies a {@link ModelSource}. */
+final class LinkedCluster {
+    static final String LINK = "old";
+    static final LinkSelection ALL = LinkSelection.newBuilder().setAllTopics(true).build();
+
+    /** Longer than the time between two looks for new topics and settings. */
+    private static final long PATIENCE_MILLIS = 60_000;
+
+    final VirtualCluster cluster = new VirtualCluster(3);
+    final ModelSource source = new ModelSource(cluster::currentTimeMillis, new Prng(7));
+
+    LinkedCluster() {
+        for (VirtualNode node : cluster.all()) {
+            node.runWith(Plugins.calling(name -> source.seenFrom(node).open(name), Plugins.ALL));
+            node.start();
+        }
+        cluster.awaitReady();
+        cluster.awaitRegistered();
+    }
+
+    /** Asks the registry's leader, and again while the leadership changes. */
+    <T> Answer<T> ask(BiConsumer<LinkApi, Consumer<Result<T>>> request) {
+        for (int attempt = 0; ; attempt++) {
+            Answer<T> answer = new Answer<>();
+            request.accept(VirtualCluster.valueOf(cluster.metadataLeader().api().service(LinkApi.class)), answer::take);
+            cluster.await("the link's answer", answer::isThere);
+            if (!answer.isRefused() || !answer.refusal().retryMayHelp(true) || attempt == 50) {
+                return answer;
+            }
+            cluster.run(100);
+        }
+    }
+
+    Answer<CreateLinkResponse> create(UnaryOperator<CreateLinkRequest.Builder> options) {
+        CreateLinkRequest request = options.apply(CreateLinkRequest.newBuilder().setLink(LINK).setSelection(ALL)).build();
+        return ask((links, answer) -> links.create(request, answer));
+    }
+
+    /** Creates the link for all topics, and waits until it has them. */
+    void follow() {
+        assertTrue(create(request -> request).value().getCreated());
+        awaitCopied();
+    }
+
+    LinkDescription describe() {
+        return this.<LinkDescription>ask((links, answer) -> links.describe(LINK, answer)).value();
+    }
+
+    LinkDescription await(String what, Predicate<LinkDescription> condition) {
+        long untilMillis = cluster.nowMillis() + PATIENCE_MILLIS;
+        for (LinkDescription link = describe(); ; link = describe()) {
+            if (condition.test(link)) {
+                return link;
+            }
+            assertTrue(cluster.nowMillis() < untilMillis, "not in time: " + what + "\n" + link);
+            cluster.run(200);
+        }
+    }
+
+    /** Waits until the link says that it has all which the source has now. */
+    void awaitCopied() {
+        long nowMillis = cluster.currentTimeMillis();
+        await("the copy", link -> link.getCopiedUntilMs() > nowMillis
+                && source.topics.keySet().stream()
+                        .filter(topic -> !topic.startsWith("__"))
+                        .allMatch(topic -> stateOf(link, topic) == LinkedTopic.State.STATE_FOLLOWING
+                                || stateOf(link, topic) == LinkedTopic.State.STATE_PROMOTED));
+    }
+
+    LinkDescription awaitTrouble(String text) {
+        return await(text, link -> link.getTroublesList().toString().contains(text));
+    }
+
+    static LinkedTopic.State stateOf(LinkDescription link, String topic) {
+        return link.getTopicsList().stream()
+                .filter(found -> found.getName().equals(topic))
+                .map(LinkedTopic::getState)
+                .findFirst()
+                .orElse(LinkedTopic.State.STATE_UNSPECIFIED);
+    }
+
+    Answer<PromoteLinkResponse> tryPromotion(UnaryOperator<PromoteLinkRequest.Builder> options) {
+        PromoteLinkRequest request = options.apply(PromoteLinkRequest.newBuilder().setLink(LINK)).build();
+        return ask((links, answer) -> links.promote(request, answer));
+    }
+
+    /** The obstacles of an attempt to promote all topics, as one text. */
+    String obstacles() {
+        return String.join("\n", tryPromotion(request -> request).value().getObstaclesList());
+    }
+
+    /** Repeats the request until it is done, as the command does. */
+    void promote(UnaryOperator<PromoteLinkRequest.Builder> options) {
+        long untilMillis = cluster.nowMillis() + PATIENCE_MILLIS;
+        for (PromoteLinkResponse state = tryPromotion(options).value(); !state.getDone(); state = tryPromotion(options).value()) {
+            assertTrue(cluster.nowMillis() < untilMillis, state.toString());
+            cluster.run(200);
+        }
+    }
+
+    Answer<Boolean> delete() {
+        return ask((links, answer) -> links.delete(DeleteLinkRequest.newBuilder().setLink(LINK).build(), answer));
+    }
+
+    /** The values of a partition here, by offset. */
+    SortedMap<Long, String> records(String topic, int partition) {
+        TopicPartition name = new TopicPartition(topic, partition);
+        ReadSpec all = new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LEADER);
+        VirtualCluster.Collected read = cluster.read(cluster.leader(name), name, all);
+        for (int attempt = 0; read.refusal != null && attempt < 50; attempt++) {
+            cluster.run(100);
+            read = cluster.read(cluster.leader(name), name, all);
+        }
+        assertNull(read.refusal);
+        SortedMap<Long, String> values = new TreeMap<>();
+        for (StoredBatch batch : read.entries) {
+            try {
+                for (RecordCursor record = batch.open().cursor(); record.next(); ) {
+                    values.put(record.offset(), new String(record.value(), UTF_8));
+                }
+            } catch (InvalidBatchException invalid) {
+                throw new AssertionError(invalid);
+            }
+        }
+        return values;
+    }
+
+    SortedMap<Long, String> recordsAtSource(String topic, int partition) {
+        SortedMap<Long, String> values = new TreeMap<>();
+        source.log(topic, partition).committed().forEach(entry -> values.put(entry.offset, entry.value));
+        return values;
+    }
+
+    void assertEqual(String topic, int partition) {
+        assertEquals(recordsAtSource(topic, partition), records(topic, partition));
+    }
+
+    /** The offsets of a group here, by partition, as an operator sees them; none if there is no such group. */
+    Map<String, Long> offsets(String group) {
+        Answer<GroupOffsets> answer = new VirtualGroup(cluster, group).ask((groups, done) -> groups.offsets(group, List.of(), false, done));
+        Map<String, Long> offsets = new TreeMap<>();
+        if (!answer.isRefused()) {
+            answer.value().partitions().forEach(position -> position.committed()
+                    .ifPresent(stored -> offsets.put(position.partition().topic() + "/" + position.partition().partition(), stored.offset())));
+        }
+        return offsets;
+    }
+
+    TopicSettings settingsOf(String topic) {
+        return cluster.metadataLeader().api().topics().stream()
+                .filter(view -> view.name().equals(topic))
+                .findFirst()
+                .orElseThrow()
+                .settings();
+    }
+}
