@@ -102,7 +102,7 @@ class QuorateSourceTest {
         file("reads", SCRAM);
         List<String> keys = List.of(
                 "cluster.id=new",
-                "cluster.nodes=1=127.0.0.1:7401",
+                "cluster.nodes=1@127.0.0.1:7401",
                 "node.id=1",
                 "data.dir=data",
                 "links.sources_dir=" + directory);

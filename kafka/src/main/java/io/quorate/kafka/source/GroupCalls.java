@@ -79,7 +79,7 @@ final class GroupCalls {
                 .thenApply(done -> List.copyOf(found.values()));
     }
 
-    private CompletableFuture<Void> listSurely(TopicCalls.Description source) {
+    CompletableFuture<Void> listSurely(TopicCalls.Description source) {
         Topic offsets = source.cluster().topics().get(OFFSETS_TOPIC);
         if (offsets == null) {
             return list(source.brokers()).thenCompose(done -> list(source.brokers()));
