@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.testing;
 
+import io.quorate.v1.LinkServiceGrpc;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.rpc.ErrorInfo;
@@ -32,6 +33,7 @@ public record AnyCall(Status status, Metadata trailers) {
             GroupServiceGrpc.getServiceDescriptor(),
             TransactionServiceGrpc.getServiceDescriptor(),
             QueueServiceGrpc.getServiceDescriptor(),
+            LinkServiceGrpc.getServiceDescriptor(),
             TopicServiceGrpc.getServiceDescriptor(),
             ClusterServiceGrpc.getServiceDescriptor());
 
