@@ -66,6 +66,7 @@ class ArchitectureTest {
             "io.quorate.node.groups..",
             "io.quorate.node.queues..",
             "io.quorate.node.archive..",
+            "io.quorate.node.links..",
             "io.quorate.node.server..");
 
     /** The packages of a node's replication. Each uses only those before it. */

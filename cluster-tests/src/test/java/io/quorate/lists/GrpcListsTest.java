@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.lists;
 
+import io.quorate.v1.LinkServiceGrpc;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
@@ -116,6 +117,10 @@ class GrpcListsTest {
         row("AlterQueue add_topics", 5_000, "queue: 'workers' add_topics: 'orders'");
         row("AlterQueue remove_topics", 5_000, "queue: 'workers'");
         row("ResetQueue targets", 5_000, "queue: 'workers' targets { topic: 'orders' start: true }");
+        row("CreateLink selection.topics", 12_000, "link: 'old'");
+        row("CreateLink selection.prefixes", 100, "link: 'old'");
+        row("CreateLink selection.excluded_topics", 12_000, "link: 'old' selection { all_topics: true }");
+        row("PromoteLink topics", 12_000, "link: 'old'");
         row("CreateTopic settings", 100, "topic: 'new' settings { key: 'retention.ms' value: '1000' }");
         row("CreateTopic assignments", 1_000, "topic: 'new' assignments { node_ids: 1 }");
         row("CreateTopic assignments.node_ids", 9, "topic: 'new' assignments { node_ids: 1 }");
@@ -189,6 +194,7 @@ class GrpcListsTest {
                         GroupServiceGrpc.getServiceDescriptor(),
                         TransactionServiceGrpc.getServiceDescriptor(),
                         QueueServiceGrpc.getServiceDescriptor(),
+                        LinkServiceGrpc.getServiceDescriptor(),
                         TopicServiceGrpc.getServiceDescriptor(),
                         NamespaceServiceGrpc.getServiceDescriptor(),
                         ClusterServiceGrpc.getServiceDescriptor(),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
+import java.util.Map;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import java.util.function.Consumer;
 import io.quorate.node.groups.api.CopiedOffsets;
@@ -172,7 +173,7 @@ public final class LinkLeader {
         return topics().stream().filter(LinkTable::isCopied).toList();
     }
 
-    void sync(Consumer<Result<List<String>>> then) {
+    void sync(Consumer<Result<Map<String, String>>> then) {
         new TopicSync(node, source).run(link(), noting(status::onSynced, then));
     }
 

@@ -57,8 +57,8 @@ final class LinkStatus {
         result.ifOkOrElse(read -> source = Optional.of(read), refusal -> sourceTrouble = Optional.of(refusal.message()));
     }
 
-    void onSynced(Result<List<String>> result) {
-        result.ifOkOrElse(left -> problems = left, refusal -> problems = List.of(refusal.message()));
+    void onSynced(Result<Map<String, String>> result) {
+        result.ifOkOrElse(left -> problems = List.copyOf(left.values()), refusal -> problems = List.of(refusal.message()));
     }
 
     void onCopies(Copies reported, List<StoredLinkedTopic> copied) {

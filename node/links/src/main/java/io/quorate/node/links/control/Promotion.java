@@ -34,12 +34,17 @@ final class Promotion {
     private final LinkLeader leader;
     private final PromoteLinkRequest request;
     private final Consumer<Result<PromoteLinkResponse>> answer;
+
+    /** Empty means all topics. */
+    private final Set<String> asked;
+
     private final Sentences obstacles = new Sentences();
 
     Promotion(LinkLeader leader, PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
         this.leader = leader;
         this.request = request;
         this.answer = answer;
+        this.asked = new TreeSet<>(request.getTopicsList());
     }
 
     /** Answers without the source if the promotion is decided. */
@@ -49,7 +54,11 @@ final class Promotion {
             return;
         }
         leader.sync(synced -> synced.orRefuse(answer, problems -> {
-            problems.stream().filter(this::concerns).forEach(obstacles::add);
+            problems.forEach((topic, problem) -> {
+                if (asked.isEmpty() || asked.contains(topic)) {
+                    obstacles.add(problem);
+                }
+            });
             if (whyUnknown().isPresent()) {
                 answer.accept(new Result.Refused<>(whyUnknown().orElseThrow()));
                 return;
@@ -59,17 +68,12 @@ final class Promotion {
         }));
     }
 
-    private boolean concerns(String problem) {
-        return request.getTopicsList().isEmpty()
-                || request.getTopicsList().stream().anyMatch(topic -> problem.startsWith("topic \"" + topic + "\""));
-    }
-
     /** Empty if a name is unknown. */
     private List<StoredLinkedTopic> named() {
         return whyUnknown().isPresent()
                 ? List.of()
                 : leader.topics().stream()
-                        .filter(topic -> request.getTopicsList().isEmpty() || request.getTopicsList().contains(topic.getTopic()))
+                        .filter(topic -> asked.isEmpty() || asked.contains(topic.getTopic()))
                         .toList();
     }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
+import java.util.function.Predicate;
 import java.util.ArrayList;
 import io.quorate.node.links.source.SourceCalls.Cluster;
 import java.util.Comparator;
@@ -42,9 +43,8 @@ record TopicSync(NodeContext node, Source source) {
     void select(StoredLink link, Consumer<Result<Selected>> answer) {
         source.describe(link.getSourceClusterId(), Optional.empty(), described -> described.orRefuse(answer, cluster -> {
             List<Topic> topics = cluster.topics().values().stream()
-                    .filter(topic -> !topic.isInternal() && isSelected(link.getSelection(), topic.name()))
-                    .filter(topic -> !link.getFinishedTopicsList().contains(topic.name())
-                            && own(link, topic.name()).stream().allMatch(LinkTable::isCopied))
+                    .filter(selectionOf(link))
+                    .filter(topic -> own(link, topic.name()).stream().allMatch(LinkTable::isCopied))
                     .sorted(Comparator.comparing(Topic::name))
                     .toList();
             Set<String> names = new TreeSet<>(topics.stream().map(Topic::name).toList());
@@ -56,11 +56,16 @@ record TopicSync(NodeContext node, Source source) {
         }));
     }
 
-    private static boolean isSelected(LinkSelection selection, String topic) {
-        return !selection.getExcludedTopicsList().contains(topic)
+    private static Predicate<Topic> selectionOf(StoredLink link) {
+        LinkSelection selection = link.getSelection();
+        Set<String> named = new TreeSet<>(selection.getTopicsList());
+        Set<String> leftOut = new TreeSet<>(selection.getExcludedTopicsList());
+        leftOut.addAll(link.getFinishedTopicsList());
+        return topic -> !topic.isInternal()
+                && !leftOut.contains(topic.name())
                 && (selection.getAllTopics()
-                        || selection.getTopicsList().contains(topic)
-                        || selection.getPrefixesList().stream().anyMatch(topic::startsWith));
+                        || named.contains(topic.name())
+                        || selection.getPrefixesList().stream().anyMatch(topic.name()::startsWith));
     }
 
     private Optional<StoredLinkedTopic> own(StoredLink link, String topic) {
@@ -92,13 +97,13 @@ record TopicSync(NodeContext node, Source source) {
                         : refusal.message());
     }
 
-    /** Answers with the problems that are left. */
-    void run(StoredLink link, Consumer<Result<List<String>>> answer) {
+    /** Answers with the problems that are left, by topic. */
+    void run(StoredLink link, Consumer<Result<Map<String, String>>> answer) {
         select(link, result -> result.orRefuse(answer, selected -> {
             List<StoredLinkedTopic> known = node.registry().links().topicsOf(link.getName());
             // Once all is promoted, the move is over. The source's later topics belong to nobody here.
             boolean isOver = !known.isEmpty() && known.stream().noneMatch(LinkTable::isCopied);
-            changeEach(link, selected, isOver ? List.<Topic>of().iterator() : selected.topics().iterator(), new ArrayList<>(), answer);
+            changeEach(link, selected, isOver ? List.<Topic>of().iterator() : selected.topics().iterator(), new TreeMap<>(), answer);
         }));
     }
 
@@ -107,16 +112,16 @@ record TopicSync(NodeContext node, Source source) {
             StoredLink link,
             Selected selected,
             Iterator<Topic> left,
-            List<String> problems,
-            Consumer<Result<List<String>>> answer) {
+            Map<String, String> problems,
+            Consumer<Result<Map<String, String>>> answer) {
         while (left.hasNext()) {
             Topic topic = left.next();
             Result<TopicSettings.Change> translated = settingsOf(selected, topic);
             if (translated instanceof Result.Refused<TopicSettings.Change> refused) {
-                problems.add(problem(topic, refused.refusal()));
+                problems.put(topic.name(), problem(topic, refused.refusal()));
             } else if (change(link, topic, ((Result.Ok<TopicSettings.Change>) translated).value(), outcome -> {
                 if (outcome instanceof Outcome.Refused refused && isProblem(link, topic, refused.refusal())) {
-                    problems.add(problem(topic, refused.refusal()));
+                    problems.put(topic.name(), problem(topic, refused.refusal()));
                 }
                 node.loop().execute(() -> changeEach(link, selected, left, problems, answer));
             })) {

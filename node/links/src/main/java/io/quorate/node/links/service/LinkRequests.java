@@ -30,6 +30,9 @@ final class LinkRequests implements LinkApi {
     /** The selection is a part of each snapshot of the registry. */
     private static final int MAX_SELECTION_BYTES = 256 << 10;
 
+    /** Each is compared with each topic of the source. */
+    private static final int MAX_PREFIXES = 100;
+
     private static final long RETRY_MILLIS = 500;
 
     private final NodeContext node;
@@ -95,6 +98,9 @@ final class LinkRequests implements LinkApi {
         if (selection.getAllTopics() == (selection.getTopicsCount() + selection.getPrefixesCount() > 0)
                 || selection.getPrefixesList().contains("")) {
             return invalid("selection", "select either all topics, or topics by their names and prefixes");
+        }
+        if (selection.getPrefixesCount() > MAX_PREFIXES) {
+            return invalid("selection", "the selection has " + selection.getPrefixesCount() + " prefixes, the limit is " + MAX_PREFIXES + "; use shorter ones");
         }
         if (selection.getSerializedSize() > MAX_SELECTION_BYTES) {
             return invalid("selection", "the selection has " + selection.getSerializedSize() + " bytes, the limit is " + MAX_SELECTION_BYTES + "; select by prefixes");
