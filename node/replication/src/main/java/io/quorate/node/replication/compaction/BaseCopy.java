@@ -258,13 +258,13 @@ final class BaseCopy {
             makeRoom();
             return;
         }
+        // The member that has sent the last file stays first, or a source that has left would delay each file.
+        Set<NodeId> inOrder = new LinkedHashSet<>(peers.stream().limit(1).toList());
+        inOrder.add(source);
+        inOrder.addAll(replica.peers().otherNodes());
+        inOrder.remove(context.self());
         peers.clear();
-        replica.peers().otherNodes().stream()
-                .filter(peer -> !peer.equals(source))
-                .forEach(peers::add);
-        if (!source.equals(context.self())) {
-            peers.addFirst(source);
-        }
+        peers.addAll(inOrder);
         local.offload(
                 () -> new FileCopy(local.shelf(), next),
                 opened -> {
@@ -313,11 +313,12 @@ final class BaseCopy {
 
     private void askForPiece(FileCopy copy) {
         String name = wanted.element().name();
-        // A repair has its own intact pieces, so it loses nothing by starting again.
-        int rounds = replica.base().damagedFiles().contains(name) ? 1 : ROUNDS_PER_PIECE;
+        // A repair has its own intact pieces, so it loses nothing by starting again. A source that lacks the file has a
+        // newer base, and a new replica may know only members that have long left.
+        int rounds = replica.base().damagedFiles().contains(name) || answered.contains(source) ? 1 : ROUNDS_PER_PIECE;
         if (!local.isInUse()) {
             fail("the replica stops");
-        } else if (answered.size() == peers.size() || asked++ == rounds * peers.size()) {
+        } else if (answered.size() == peers.size() || asked++ >= rounds * peers.size()) {
             listener.onNobodySent(name, new TreeSet<>(answered));
             fail("no member has sent " + name);
         } else {

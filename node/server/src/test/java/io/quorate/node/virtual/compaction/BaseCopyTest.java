@@ -22,6 +22,7 @@ import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.raft.message.AppendRequest;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -129,6 +130,49 @@ class BaseCopyTest {
 
         long floor = topic.base(topic.follower()).floor();
         assertTrue(floor > 400, "its floor is " + floor);
+    }
+
+    @Test
+    @DisplayName("is asked of a silent member only once if the leader has replaced the file")
+    void silentMember() {
+        compact(10);
+        cluster.alter("table", TopicSettings.Change.NONE.with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 1.0), 0)
+                .value();
+        VirtualNode silent = topic.follower();
+        List<String> asked = new ArrayList<>();
+        cluster.network()
+                .dropTo((to, message) -> to.equals(silent.id())
+                        && message instanceof PeerMessage.BaseRequest request
+                        && asked.add(request.file()));
+        cluster.network().delay(message -> message instanceof PeerMessage.BaseRequest, 900);
+
+        for (int second = 0; second < 40; second++) {
+            topic.overwrite(240, 1);
+            cluster.run(1_000);
+        }
+
+        assertFalse(asked.isEmpty());
+        assertEquals(asked.stream().distinct().toList(), asked);
+    }
+
+    @Test
+    @DisplayName("comes from another member if its source falls silent, without a wait for each file")
+    void silentSource() {
+        compact(1_500);
+        VirtualNode source = topic.leader();
+        List<String> asked = new ArrayList<>();
+        cluster.network()
+                .dropTo((to, message) -> to.equals(source.id())
+                        && message instanceof PeerMessage.BaseRequest request
+                        && !request.file().isEmpty()
+                        && asked.add(request.file()));
+
+        VirtualNode target = move();
+        cluster.run(1_000);
+        topic.await("the log", () -> lastIndex(target) == lastIndex(source));
+
+        assertTrue(topic.base(target).manifest().packs().size() > 1);
+        assertEquals(1, asked.size(), asked::toString);
     }
 
     @Test
