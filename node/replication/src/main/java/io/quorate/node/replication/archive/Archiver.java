@@ -454,7 +454,11 @@ final class Archiver {
             // A failed join deletes its pack, and only a leader with a manifest of its own deletes.
             return Optional.of(() -> publish(manifest));
         }
-        return packs.isEmpty() ? Optional.empty() : Optional.of(() -> startJoin(packs));
+        if (packs.isEmpty()) {
+            return Optional.empty();
+        }
+        // One join follows the other while they are behind, so a deletion would never get its turn.
+        return deletion().filter(step -> join.isBehind(manifest.base())).or(() -> Optional.of(() -> startJoin(packs)));
     }
 
     private void startJoin(List<Pack> packs) {

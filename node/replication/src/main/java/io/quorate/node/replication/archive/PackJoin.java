@@ -81,16 +81,26 @@ final class PackJoin {
                 || source.isCompacted()) {
             return Optional.empty();
         }
-        List<Pack> candidates = candidates(archived, settings.isTiered());
-        JoinRule rule = rule(settings);
-        int waiting = rule.waiting(before(archived, candidates, settings), candidates, this::isUsable);
-        if (waiting < 2 * rule.backlogPacks()) {
+        int waiting = waiting(archived, settings);
+        if (waiting < 2 * rule(settings).backlogPacks()) {
             return Optional.empty();
         }
         return Optional.of(
                 replica.name().label() + " has " + archived.packs().size() + " of at most " + Manifest.MAX_PACKS
                         + " packs in the archive, and " + waiting + " of them wait for a join; "
                         + "an election or a failure of the bucket ends a join, so look for those if the number does not fall");
+    }
+
+    boolean isBehind(Manifest archived) {
+        return source.settings()
+                .filter(settings ->
+                        waiting(archived, settings) >= rule(settings).backlogPacks())
+                .isPresent();
+    }
+
+    private int waiting(Manifest archived, TopicSettings settings) {
+        List<Pack> candidates = candidates(archived, settings.isTiered());
+        return rule(settings).waiting(before(archived, candidates, settings), candidates, this::isUsable);
     }
 
     private JoinRule rule(TopicSettings settings) {

@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -138,13 +137,7 @@ class JoinedPacksTest {
     void backlog() {
         fill(1);
         VirtualNode node = cluster.node(1);
-        Consumer<ArchiveSetup.Joins> restart = joins -> {
-            node.kill();
-            node.joins = joins;
-            node.start();
-            cluster.awaitReady();
-        };
-        restart.accept(new ArchiveSetup.Joins(1_000, 5_000, 1));
+        restartWith(new ArchiveSetup.Joins(1_000, 5_000, 1));
         while (held().packs().size() < 80) {
             addPack();
         }
@@ -153,12 +146,48 @@ class JoinedPacksTest {
         assertFalse(warns.getAsBoolean());
 
         archived.bucket.failing = Set.copyOf(keys())::contains;
-        restart.accept(new ArchiveSetup.Joins(2, 40, 1));
+        restartWith(new ArchiveSetup.Joins(2, 40, 1));
         topic.files.await("the warning", warns);
 
         archived.bucket.failing = key -> false;
         topic.files.await(
                 "the joins", () -> !node.api().view().warnings().toString().contains("wait for a join"));
+    }
+
+    @Test
+    @DisplayName("do not put off the deletion of expired objects while their joins are far behind")
+    void deletionDuringBacklog() {
+        fill(1);
+        restartWith(new ArchiveSetup.Joins(1_000, 5_000, 1));
+        while (held().packs().size() < 80) {
+            addPack();
+        }
+        restartWith(new ArchiveSetup.Joins(2, 40, 1));
+        String folder = keys().get(0).substring(0, keys().get(0).lastIndexOf('/') + 1);
+        List<String> objects = archived.bucket.objects.keySet().stream()
+                .filter(key -> key.startsWith(folder))
+                .toList();
+        VirtualNode node = cluster.node(1);
+        node.bucketHangs = true;
+
+        for (int round = 0; round < 5_000 && archived.bucket.objects.keySet().containsAll(objects); round++) {
+            List<Runnable> calls = List.copyOf(node.callsInBucket);
+            node.callsInBucket.clear();
+            calls.forEach(Runnable::run);
+            cluster.run(200);
+        }
+
+        assertTrue(
+                held().packs().size() > 40,
+                "the first deletion came at " + held().packs().size() + " packs");
+    }
+
+    private void restartWith(ArchiveSetup.Joins joins) {
+        VirtualNode node = cluster.node(1);
+        node.kill();
+        node.joins = joins;
+        node.start();
+        cluster.awaitReady();
     }
 
     @Test
