@@ -17,12 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Runs the blocks of the guide for moving. Only the addresses of the two clusters differ from the page. */
+/** Runs the blocks of a guide for moving. Only the addresses of the two clusters differ from the page. */
 final class MovingGuide {
-    private static final Path PAGE = Path.of("../docs/guides/kafka.md");
-
-    /** The default of the command line, times the factor that all time limits get on a busy machine. */
-    private static final int TIMEOUT_SECONDS = 10 * Integer.getInteger("live.patience", 1);
+    /** The factor that all time limits get on a busy machine. */
+    private static final int PATIENCE = Integer.getInteger("live.patience", 1);
 
     private final List<CodeBlock> blocks;
     private final List<CodeBlock> notRun;
@@ -31,17 +29,26 @@ final class MovingGuide {
     private final String kafka;
     private final TestCluster quorate;
 
-    /** Takes the blocks that the page leaves to this suite. */
+    /** Takes the blocks that the page about Kafka leaves to this suite. Its verbs have a default timeout of 10 s. */
     MovingGuide(String suite, Path directory, String kafka, TestCluster quorate) throws IOException {
+        this("kafka.md", 10, suite, directory, kafka, quorate);
+    }
+
+    /** @param timeoutSeconds the longest default of {@code --timeout} among the page's verbs */
+    MovingGuide(String page, int timeoutSeconds, String suite, Path directory, String kafka, TestCluster quorate)
+            throws IOException {
         this.directory = directory;
         this.kafka = kafka;
         this.quorate = quorate;
-        blocks = CodeBlock.of(PAGE).stream()
+        blocks = CodeBlock.of(Path.of("../docs/guides", page)).stream()
                 .filter(block -> block.notRun().orElse("").contains("the suite " + suite + " runs it"))
                 .toList();
         notRun = new ArrayList<>(blocks);
         bin = Files.createDirectory(directory.resolve("bin"));
-        script("quorate", List.of(ShippedLauncher.in(directory).toString()), "--timeout=" + TIMEOUT_SECONDS + "s");
+        script(
+                "quorate",
+                List.of(ShippedLauncher.in(directory).toString()),
+                "--timeout=" + timeoutSeconds * PATIENCE + "s");
     }
 
     /** Puts a command on the path of the blocks. */
@@ -64,6 +71,10 @@ final class MovingGuide {
                 .replace("kafka-1.example:9092", kafka)
                 .replace("log-1.example:9092,log-2.example:9092,log-3.example:9092", quorate.kafkaAddress());
         assertFalse(commands.contains(".example"), commands);
+        return start(found.get(0).language(), commands);
+    }
+
+    private Driver start(String language, String commands) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 "env",
                 "--chdir=" + directory,
@@ -74,7 +85,7 @@ final class MovingGuide {
                 "XDG_CACHE_HOME=" + directory.resolve("missing")));
         command.addAll(loginOfAdministrator());
         command.addAll(
-                found.get(0).language().equals("python")
+                language.equals("python")
                         ? List.of("python", "-c", commands)
                         : List.of("bash", "-euo", "pipefail", "-c", commands));
         return Driver.inProcess(command);
@@ -93,7 +104,16 @@ final class MovingGuide {
 
     /** Runs a block to its end, and returns the lines that it has printed. It must succeed. */
     List<String> run(String firstWords) throws IOException {
-        try (Driver shell = start(firstWords)) {
+        return outputOf(start(firstWords));
+    }
+
+    /** As {@link #run}, for a command that is no block of the page. */
+    List<String> runCommand(String command) throws IOException {
+        return outputOf(start("sh", command));
+    }
+
+    private static List<String> outputOf(Driver shell) {
+        try (shell) {
             shell.finish();
             return shell.output().stream().map(Driver.Line::text).toList();
         }
