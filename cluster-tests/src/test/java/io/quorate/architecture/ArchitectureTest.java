@@ -307,7 +307,8 @@ class ArchitectureTest {
                         "its server uses only the lowest layer of kafka-clients, which changes least",
                         noClasses()
                                 .that()
-                                // A link is a client of its source, and its proof must read that as an application does.
+                                // A link is a client of its source, and its proof must read that as an application
+                                // does.
                                 .resideOutsideOfPackages("io.quorate.kafka.source", "io.quorate.kafka.proof..")
                                 .should(use(resideInAnyPackage("org.apache.kafka..")
                                         .and(not(resideInAnyPackage(

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.lists;
 
-import io.quorate.v1.LinkServiceGrpc;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
@@ -26,6 +25,7 @@ import io.quorate.v1.CreateQueueRequest;
 import io.quorate.v1.GroupServiceGrpc;
 import io.quorate.v1.InspectionServiceGrpc;
 import io.quorate.v1.IssuerServiceGrpc;
+import io.quorate.v1.LinkServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.NamespaceServiceGrpc;
 import io.quorate.v1.QueueServiceGrpc;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server;
 
-import io.quorate.node.server.links.ConfiguredSources;
 import static java.util.Objects.requireNonNull;
 
 import io.grpc.BindableService;
@@ -42,6 +41,7 @@ import io.quorate.node.server.archive.Buckets;
 import io.quorate.node.server.archive.NodeArchive;
 import io.quorate.node.server.features.Plugins;
 import io.quorate.node.server.issuers.HttpsIssuerCalls;
+import io.quorate.node.server.links.ConfiguredSources;
 import io.quorate.node.server.metrics.NodeMetrics;
 import io.quorate.node.server.surroundings.MachineWatch;
 import io.quorate.raft.Prng;
@@ -200,7 +200,12 @@ public final class QuorateServer implements AutoCloseable {
     public static QuorateServer start(
             ServerOptions options, UnaryOperator<NodeRuntime.Seams> wrap, List<Plugin> plugins) {
         QuorateServer server = new QuorateServer(
- options, Plugins.calling(ConfiguredSources.of(options.configuration(), options.settings().nodeId().value()), plugins));
+                options,
+                Plugins.calling(
+                        ConfiguredSources.of(
+                                options.configuration(),
+                                options.settings().nodeId().value()),
+                        plugins));
         try {
             server.open(wrap);
             return server;

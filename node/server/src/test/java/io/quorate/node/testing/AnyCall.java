@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.testing;
 
-import io.quorate.v1.LinkServiceGrpc;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.rpc.ErrorInfo;
@@ -16,6 +15,7 @@ import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import io.quorate.v1.ClusterServiceGrpc;
 import io.quorate.v1.GroupServiceGrpc;
+import io.quorate.v1.LinkServiceGrpc;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.QueueServiceGrpc;
 import io.quorate.v1.TopicServiceGrpc;

@@ -2,18 +2,18 @@
 package io.quorate.node.cluster.link;
 
 import io.quorate.internal.v1.ChangeLinksCommand;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.replication.group.UnreadableLogException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
-import io.quorate.internal.v1.StoredLinkedTopic.Stage;
-import io.quorate.internal.v1.StoredLink;
-import io.quorate.internal.v1.StoredLinkedTopic;
-import java.util.function.ToIntFunction;
 import java.util.TreeMap;
-import io.quorate.node.replication.group.UnreadableLogException;
+import java.util.function.ToIntFunction;
 
 /**
  * The part of the registry that has the links, and the topics that they have created.
@@ -130,13 +130,17 @@ public final class LinkTable {
             return Optional.of(unknown.refusal());
         }
         List<StoredLinkedTopic> own = topicsOf(name);
-        List<String> unfinished =
-                own.stream().map(StoredLinkedTopic::getTopic).filter(this::isLinked).toList();
+        List<String> unfinished = own.stream()
+                .map(StoredLinkedTopic::getTopic)
+                .filter(this::isLinked)
+                .toList();
         if (!unfinished.isEmpty()) {
-            return refused("link \"" + name + "\" has " + unfinished.size() + " topics that are not promoted, such as \""
-                    + unfinished.get(0) + "\"; promote them, or delete the link together with these copies");
+            return refused(
+                    "link \"" + name + "\" has " + unfinished.size() + " topics that are not promoted, such as \""
+                            + unfinished.get(0) + "\"; promote them, or delete the link together with these copies");
         }
-        own.forEach(topic -> topics.put(topic.getTopic(), topic.toBuilder().clearLink().build()));
+        own.forEach(topic ->
+                topics.put(topic.getTopic(), topic.toBuilder().clearLink().build()));
         links.remove(name);
         return Optional.empty();
     }

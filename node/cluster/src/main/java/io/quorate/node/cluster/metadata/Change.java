@@ -2,8 +2,8 @@
 package io.quorate.node.cluster.metadata;
 
 import io.quorate.internal.v1.ChangeLinksCommand;
-import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.KafkaAddresses;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.internal.v1.LinkTopicCommand;
 import io.quorate.internal.v1.AddNodeCommand;
 import io.quorate.internal.v1.AdmitNodeCommand;
 import io.quorate.internal.v1.AlterSettingsCommand;
@@ -12,6 +11,7 @@ import io.quorate.internal.v1.ChangeNodeStateCommand;
 import io.quorate.internal.v1.CreateTopicCommand;
 import io.quorate.internal.v1.DeleteTopicCommand;
 import io.quorate.internal.v1.DrainNodeCommand;
+import io.quorate.internal.v1.LinkTopicCommand;
 import io.quorate.internal.v1.MetadataCommand;
 import io.quorate.internal.v1.MovePartitionCommand;
 import io.quorate.internal.v1.RaiseFeatureLevelCommand;

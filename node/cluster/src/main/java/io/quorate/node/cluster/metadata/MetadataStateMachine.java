@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
-import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.maintenance.Maintenance;
 import io.quorate.node.cluster.metadata.NodeRecord.State;
 import io.quorate.node.cluster.queue.QueueCatalog;
@@ -319,8 +319,8 @@ public final class MetadataStateMachine implements StateMachine {
                 archived,
                 restored,
                 allQueues,
- allLinks,
- linkedTopics);
+                allLinks,
+                linkedTopics);
     }
 
     /**

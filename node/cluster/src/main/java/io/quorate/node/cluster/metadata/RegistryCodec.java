@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.internal.v1.StoredLink;
-import io.quorate.internal.v1.StoredLinkedTopic;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -13,6 +11,8 @@ import io.quorate.internal.v1.RegisteredNodeState;
 import io.quorate.internal.v1.RegisteredPartition;
 import io.quorate.internal.v1.RegisteredTopic;
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
@@ -206,8 +206,8 @@ final class RegistryCodec {
                 state.getArchive(),
                 state.getRestoresList(),
                 state.getQueuesList().stream().map(DefinitionCodec::decode).toList(),
- state.getLinksList(),
- state.getLinkedTopicsList());
+                state.getLinksList(),
+                state.getLinkedTopicsList());
     }
 
     private static TopicState decode(RegisteredTopic topic) {

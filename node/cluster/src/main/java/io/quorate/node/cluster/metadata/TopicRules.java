@@ -2,12 +2,12 @@
 package io.quorate.node.cluster.metadata;
 
 import io.quorate.internal.v1.ChangeLinksCommand;
-import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.metadata.NamespaceShares.Size;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
@@ -92,7 +92,10 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
     }
 
     Outcome changeLinks(ChangeLinksCommand command) {
-        return registry.links().apply(command).<Outcome>map(Outcome.Refused::new).orElseGet(Outcome.LinksChanged::new);
+        return registry.links()
+                .apply(command)
+                .<Outcome>map(Outcome.Refused::new)
+                .orElseGet(Outcome.LinksChanged::new);
     }
 
     /** @param isByLink only its link adds partitions to a topic that is copied */
@@ -115,7 +118,9 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                         ? Optional.empty()
                         : registry.restores()
                                 .whyNotServed(topic.name())
-                                .or(() -> isByLink ? Optional.empty() : registry.links().whyNotWritable(topic.name()))
+                                .or(() -> isByLink
+                                        ? Optional.empty()
+                                        : registry.links().whyNotWritable(topic.name()))
                                 .map(why -> Refusal.of(Reason.CHANGE_REFUSED, why.message())))
                 .or(() -> limits.tooManyPartitions(count, added.size()))
                 .or(() -> registry.queues().whyNotAdded(topic.name(), added.size()))

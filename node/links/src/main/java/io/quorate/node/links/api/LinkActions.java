@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.api;
 
-import io.quorate.node.door.access.Action;
 import static io.quorate.node.door.access.Action.administrative;
 import static io.quorate.node.door.access.Action.on;
+
+import io.quorate.node.door.access.Action;
 
 /**
  * The actions on links. All need the right to alter the cluster: a link uses the nodes' own login at its source, and its description

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.api;
 
-import java.util.function.Consumer;
+import io.quorate.node.api.Result;
+import io.quorate.node.door.access.Grant;
+import io.quorate.node.door.access.ServiceApi;
 import io.quorate.v1.CreateLinkRequest;
 import io.quorate.v1.CreateLinkResponse;
 import io.quorate.v1.DeleteLinkRequest;
-import io.quorate.node.door.access.Grant;
 import io.quorate.v1.LinkDescription;
-import java.util.List;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
-import io.quorate.node.api.Result;
-import io.quorate.node.door.access.ServiceApi;
+import java.util.List;
+import java.util.function.Consumer;
 
 /** The requests of {@code quorate.v1.LinkService}, which describes them. Only the metadata leader answers. Event loop only. */
 public interface LinkApi extends ServiceApi<LinkApi> {

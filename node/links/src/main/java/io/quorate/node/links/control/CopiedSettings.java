@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -31,9 +31,10 @@ final class CopiedSettings {
         String policy = source.get(TopicSetting.CLEANUP_POLICY.name());
         if (policy == null || !TopicSettings.RETENTION.stream().allMatch(limit -> source.containsKey(limit.name()))) {
             // This cluster's defaults could delete records that the source keeps.
-            return new Result.Refused<>(Refusal.of(
-                    Reason.SOURCE_UNAVAILABLE,
-                    "the source does not tell its cleanup.policy and retention; allow the login to describe its configuration"));
+            return new Result.Refused<>(
+                    Refusal.of(
+                            Reason.SOURCE_UNAVAILABLE,
+                            "the source does not tell its cleanup.policy and retention; allow the login to describe its configuration"));
         }
         Map<String, String> texts = new TreeMap<>();
         texts.put(TopicSetting.CLEANUP_POLICY.name(), policy.isBlank() ? TopicSettings.NO_ITEMS : policy);
@@ -45,7 +46,11 @@ final class CopiedSettings {
         for (TopicSetting<Long> limit : TopicSettings.RETENTION) {
             String text = source.getOrDefault(limit.name(), "");
             // Kafka's 0 keeps nothing, and ours lifts the limit.
-            texts.put(limit.name(), text.startsWith("-") ? TopicSettings.NO_LIMIT : text.equals("0") ? TopicSettings.OF_KAFKA + text : text);
+            texts.put(
+                    limit.name(),
+                    text.startsWith("-")
+                            ? TopicSettings.NO_LIMIT
+                            : text.equals("0") ? TopicSettings.OF_KAFKA + text : text);
         }
         Optional.ofNullable(source.get("max.message.bytes"))
                 .ifPresent(text -> texts.put(TopicSetting.MAX_BATCH_BYTES.name(), TopicSettings.OF_KAFKA + text));

@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.ArrayList;
-import java.util.stream.Collectors;
-import java.util.function.Consumer;
 import io.quorate.internal.v1.CopyReport;
 import io.quorate.internal.v1.CopyReportRequest;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.cluster.ask.ProtobufKind;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.links.copy.PartitionReport;
 import io.quorate.node.links.source.SourceCalls.Ends;
-import java.util.stream.IntStream;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.raft.log.NodeId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import io.quorate.node.cluster.metadata.MetadataStateMachine;
-import io.quorate.node.cluster.service.NodeContext;
-import io.quorate.raft.log.NodeId;
 import java.util.Optional;
-import io.quorate.node.links.source.SourceCalls.Partition;
-import io.quorate.node.links.copy.PartitionReport;
-import io.quorate.node.cluster.ask.ProtobufKind;
-import io.quorate.internal.v1.StoredLinkedTopic;
-import java.util.function.ToLongFunction;
-import io.quorate.node.cluster.metadata.TopicState;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The state of a link's partitions here, as their leaders have just reported it. Event loop only.
@@ -90,7 +90,10 @@ public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> r
         return IntStream.range(0, partitions.size())
                 .mapToObj(number -> {
                     long groupId = partitions.get(number).groupId();
-                    return new Copy(new Partition(topic.getTopic(), number), groupId, Optional.ofNullable(reports.get(groupId)));
+                    return new Copy(
+                            new Partition(topic.getTopic(), number),
+                            groupId,
+                            Optional.ofNullable(reports.get(groupId)));
                 })
                 .toList();
     }
@@ -102,7 +105,9 @@ public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> r
     /** Whether the topic has all partitions of the source, and each has reached this end. */
     boolean hasReached(StoredLinkedTopic topic, SourceState source, ToLongFunction<Ends> end) {
         List<Copy> own = of(topic);
-        return source.topic(topic).filter(found -> found.partitions().size() == own.size()).isPresent()
+        return source.topic(topic)
+                        .filter(found -> found.partitions().size() == own.size())
+                        .isPresent()
                 && own.stream().allMatch(copy -> source.knownEnds(copy.partition())
                         .filter(ends -> copy.hasReached(end.applyAsLong(ends)))
                         .isPresent());

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.ArrayList;
-import java.util.function.Consumer;
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.groups.api.CopiedOffsets;
 import io.quorate.node.links.source.SourceCalls.Group;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import io.quorate.node.links.source.SourceCalls.Partition;
-import io.quorate.internal.v1.StoredLinkedTopic;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Stores the offsets of a source's groups here. Event loop only. */
 final class GroupCopies {
@@ -61,7 +61,8 @@ final class GroupCopies {
                 Objects.requireNonNull(answers.get(copy.group()))
                         .ifOkOrElse(
                                 done -> stored.put(copy.group(), copy.offsets()),
-                                refusal -> troubles.add("group \"" + copy.group() + "\" is not copied: " + refusal.message()));
+                                refusal -> troubles.add(
+                                        "group \"" + copy.group() + "\" is not copied: " + refusal.message()));
             }
             then.accept(troubles);
         });

@@ -1,31 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.Map;
 import io.quorate.internal.v1.ChangeLinksCommand;
-import java.util.function.Consumer;
-import io.quorate.node.groups.api.CopiedOffsets;
-import java.util.EnumSet;
-import io.quorate.v1.LinkDescription;
-import io.quorate.node.cluster.link.LinkTable;
-import io.quorate.v1.LinkedTopic;
-import java.util.List;
-import io.quorate.node.cluster.service.NodeContext;
-import java.util.Optional;
-import io.quorate.node.links.copy.PartitionReport;
-import io.quorate.v1.PromoteLinkRequest;
-import io.quorate.v1.PromoteLinkResponse;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
-import java.util.Set;
-import io.quorate.node.text.ShellWords;
-import io.quorate.node.links.source.Source;
-import io.quorate.internal.v1.StoredLinkedTopic.Stage;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
-import java.util.function.Supplier;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.groups.api.CopiedOffsets;
+import io.quorate.node.links.copy.PartitionReport;
+import io.quorate.node.links.source.Source;
+import io.quorate.node.text.ShellWords;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkedTopic;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** The work for one link during one leadership of the registry. It keeps nothing that the next leader would need. Event loop only. */
 public final class LinkLeader {
@@ -51,7 +51,11 @@ public final class LinkLeader {
 
     /** @param stamps each is higher than all before it */
     public LinkLeader(
-            NodeContext node, StoredLink link, Source source, CopiedOffsets coordinators, Supplier<CopiedOffsets.Stamp> stamps) {
+            NodeContext node,
+            StoredLink link,
+            Source source,
+            CopiedOffsets coordinators,
+            Supplier<CopiedOffsets.Stamp> stamps) {
         this.node = node;
         this.created = link;
         this.source = source;
@@ -69,7 +73,8 @@ public final class LinkLeader {
     public void stop() {
         isStopped = true;
         node.warnings().clear(subject());
-        endPromotion(new Result.Refused<>(Refusal.of(Reason.LEADERSHIP_LOST, "the metadata has another leader now; repeat the promotion")));
+        endPromotion(new Result.Refused<>(
+                Refusal.of(Reason.LEADERSHIP_LOST, "the metadata has another leader now; repeat the promotion")));
     }
 
     public LinkDescription describe() {
@@ -78,8 +83,9 @@ public final class LinkLeader {
 
     public void promote(PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
         if (promoting.isPresent()) {
-            answer.accept(new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another promotion of this link is being checked")
-                    .retryAfter(RETRY_MILLIS)));
+            answer.accept(new Result.Refused<>(
+                    Refusal.of(Reason.OVERLOADED, "another promotion of this link is being checked")
+                            .retryAfter(RETRY_MILLIS)));
             return;
         }
         promoting = Optional.of(answer);
@@ -103,8 +109,11 @@ public final class LinkLeader {
                         .filter(topic -> topic.getStage() == Stage.STAGE_PROMOTING)
                         .filter(topic -> copies.of(topic).stream()
                                 .limit(topic.getEndOffsetsCount())
-                                .allMatch(copy -> copy.report().filter(PartitionReport::isReleased).isPresent()))
-                        .map(topic -> topic.toBuilder().setStage(Stage.STAGE_PROMOTED).build())
+                                .allMatch(copy -> copy.report()
+                                        .filter(PartitionReport::isReleased)
+                                        .isPresent()))
+                        .map(topic ->
+                                topic.toBuilder().setStage(Stage.STAGE_PROMOTED).build())
                         .toList(),
                 result -> isFinishing = false));
     }
@@ -114,7 +123,8 @@ public final class LinkLeader {
         LinkDescription now = describe();
         Set<LinkedTopic.State> states = EnumSet.noneOf(LinkedTopic.State.class);
         now.getTopicsList().forEach(topic -> states.add(topic.getState()));
-        boolean isCopying = states.contains(LinkedTopic.State.STATE_COPYING) || states.contains(LinkedTopic.State.STATE_FOLLOWING);
+        boolean isCopying =
+                states.contains(LinkedTopic.State.STATE_COPYING) || states.contains(LinkedTopic.State.STATE_FOLLOWING);
         String why = "";
         if (states.contains(LinkedTopic.State.STATE_HALTED)) {
             why = "has halted topics";
@@ -126,13 +136,18 @@ public final class LinkLeader {
         if (why.isEmpty()) {
             node.warnings().clear(subject());
         } else {
-            node.warnings().raise(subject(), "link \"" + now.getName() + "\" " + why + "; `quorate link describe " + ShellWords.name(now.getName()) + "` tells more");
+            node.warnings()
+                    .raise(
+                            subject(),
+                            "link \"" + now.getName() + "\" " + why + "; `quorate link describe "
+                                    + ShellWords.name(now.getName()) + "` tells more");
         }
     }
 
     private static boolean isWrittenAtSource(LinkedTopic topic) {
         return topic.getState() == LinkedTopic.State.STATE_PROMOTED
-                && topic.getPartitionsList().stream().anyMatch(each -> each.getSourceNextOffset() > each.getNextOffset());
+                && topic.getPartitionsList().stream()
+                        .anyMatch(each -> each.getSourceNextOffset() > each.getNextOffset());
     }
 
     private String subject() {
@@ -162,7 +177,9 @@ public final class LinkLeader {
     }
 
     private StoredLink link() {
-        return node.registry().links().find(created.getName()) instanceof Result.Ok<StoredLink> found ? found.value() : created;
+        return node.registry().links().find(created.getName()) instanceof Result.Ok<StoredLink> found
+                ? found.value()
+                : created;
     }
 
     List<StoredLinkedTopic> topics() {

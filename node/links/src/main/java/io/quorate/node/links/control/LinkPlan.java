@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.ArrayList;
-import java.util.function.Consumer;
-import io.quorate.v1.CreateLinkResponse;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.links.source.Source;
 import io.quorate.node.links.source.SourceCalls.Ends;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.links.source.SourceCalls.Target;
+import io.quorate.node.links.source.SourceCalls.Topic;
+import io.quorate.v1.CreateLinkResponse;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import io.quorate.node.cluster.service.NodeContext;
-import io.quorate.node.links.source.SourceCalls.Partition;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
 import java.util.Set;
-import io.quorate.node.links.source.Source;
-import io.quorate.internal.v1.StoredLink;
-import io.quorate.node.links.source.SourceCalls.Target;
-import io.quorate.node.links.source.SourceCalls.Topic;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /** Finds all that would not fit, before a link copies a byte. It changes nothing. Event loop only. */
 public final class LinkPlan {
@@ -40,41 +40,56 @@ public final class LinkPlan {
 
     public void make(Consumer<Result<CreateLinkResponse>> answer) {
         TopicSync sync = new TopicSync(node, source);
-        sync.select(link, result -> result.orRefuse(answer, selected -> {
-            plan.setSourceClusterId(selected.cluster().id());
-            checkSelection(selected);
-            selected.topics().forEach(topic -> sync.problemOf(link, selected, topic).ifPresent(problems::add));
-            List<Target> targets = selected.topics().stream().flatMap(Source::targetsOf).toList();
-            source.findEnds(targets, ends -> {
-                selected.topics().forEach(topic -> count(topic, ends));
-                tryFetches(firstOfEach(targets), ends, () -> countGroups(selected, () -> answer.accept(new Result.Ok<>(plan.addAllProblems(problems.toList())
-                        .addAllWarnings(warnings.toList())
-                        .build()))));
-            });
-        }));
+        sync.select(
+                link,
+                result -> result.orRefuse(answer, selected -> {
+                    plan.setSourceClusterId(selected.cluster().id());
+                    checkSelection(selected);
+                    selected.topics().forEach(topic -> sync.problemOf(link, selected, topic)
+                            .ifPresent(problems::add));
+                    List<Target> targets = selected.topics().stream()
+                            .flatMap(Source::targetsOf)
+                            .toList();
+                    source.findEnds(targets, ends -> {
+                        selected.topics().forEach(topic -> count(topic, ends));
+                        tryFetches(
+                                firstOfEach(targets),
+                                ends,
+                                () -> countGroups(
+                                        selected,
+                                        () -> answer.accept(new Result.Ok<>(plan.addAllProblems(problems.toList())
+                                                .addAllWarnings(warnings.toList())
+                                                .build()))));
+                    });
+                }));
     }
 
     private void checkSelection(TopicSync.Selected selected) {
         for (String name : link.getSelection().getTopicsList()) {
             Topic found = selected.cluster().topics().get(name);
             if (found == null) {
-                problems.add("topic \"" + name + "\": the source has none that the login may describe; check the name and the rights");
+                problems.add("topic \"" + name
+                        + "\": the source has none that the login may describe; check the name and the rights");
             } else if (found.isInternal()) {
                 problems.add("topic \"" + name + "\": the source keeps it for itself; leave it out");
             }
         }
-        if (selected.topics().isEmpty() && node.registry().links().topicsOf(link.getName()).isEmpty()) {
+        if (selected.topics().isEmpty()
+                && node.registry().links().topicsOf(link.getName()).isEmpty()) {
             warnings.add("the source has no such topic yet, or the login may describe none");
         }
     }
 
     private void count(Topic topic, Map<Partition, Result<Ends>> ends) {
-        CreateLinkResponse.Topic.Builder row = plan.addTopicsBuilder().setName(topic.name()).setPartitions(topic.partitions().size());
+        CreateLinkResponse.Topic.Builder row = plan.addTopicsBuilder()
+                .setName(topic.name())
+                .setPartitions(topic.partitions().size());
         for (int number = 0; number < topic.partitions().size(); number++) {
             Partition partition = new Partition(topic.name(), number);
-            Source.answerFor(partition, ends).ifOkOrElse(
-                    found -> row.setOffsets(row.getOffsets() + found.highWatermark() - found.startOffset()),
-                    refusal -> note(partition, refusal));
+            Source.answerFor(partition, ends)
+                    .ifOkOrElse(
+                            found -> row.setOffsets(row.getOffsets() + found.highWatermark() - found.startOffset()),
+                            refusal -> note(partition, refusal));
         }
     }
 
@@ -89,7 +104,8 @@ public final class LinkPlan {
         Map<Integer, List<Target>> byBroker = new TreeMap<>();
         for (Target target : targets) {
             if (seen.add(target.partition().topic())) {
-                byBroker.computeIfAbsent(target.leader().broker(), first -> new ArrayList<>()).add(target);
+                byBroker.computeIfAbsent(target.leader().broker(), first -> new ArrayList<>())
+                        .add(target);
             }
         }
         return byBroker.values().iterator();
@@ -105,7 +121,8 @@ public final class LinkPlan {
         brokers.next().forEach(target -> Source.answerFor(target.partition(), ends)
                 .ifOkOrElse(found -> offsets.put(target, found.stableOffset()), noted -> {}));
         source.fetch(offsets, 1, 0, answers -> {
-            answers.forEach((partition, answer) -> answer.ifOkOrElse(fetched -> {}, refusal -> note(partition, refusal)));
+            answers.forEach(
+                    (partition, answer) -> answer.ifOkOrElse(fetched -> {}, refusal -> note(partition, refusal)));
             tryFetches(brokers, ends, then);
         });
     }

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.v1.LinkDescription;
-import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.v1.LinkedTopic;
 import java.util.List;
 import java.util.Map;
-import io.quorate.node.cluster.service.NodeContext;
 import java.util.Optional;
-import io.quorate.node.api.Result;
 import java.util.Set;
-import io.quorate.internal.v1.StoredLinkedTopic.Stage;
-import io.quorate.internal.v1.StoredLink;
-import io.quorate.internal.v1.StoredLinkedTopic;
 import java.util.stream.Stream;
 
 /** What the registry's leader has last seen of one link, and its description. Event loop only. */
@@ -54,11 +54,13 @@ final class LinkStatus {
 
     void onSource(Result<SourceState> result) {
         sourceTrouble = Optional.empty();
-        result.ifOkOrElse(read -> source = Optional.of(read), refusal -> sourceTrouble = Optional.of(refusal.message()));
+        result.ifOkOrElse(
+                read -> source = Optional.of(read), refusal -> sourceTrouble = Optional.of(refusal.message()));
     }
 
     void onSynced(Result<Map<String, String>> result) {
-        result.ifOkOrElse(left -> problems = List.copyOf(left.values()), refusal -> problems = List.of(refusal.message()));
+        result.ifOkOrElse(
+                left -> problems = List.copyOf(left.values()), refusal -> problems = List.of(refusal.message()));
     }
 
     void onCopies(Copies reported, List<StoredLinkedTopic> copied) {
@@ -79,13 +81,16 @@ final class LinkStatus {
         Sentences why = new Sentences();
         for (StoredLinkedTopic topic : topics) {
             for (Copies.Copy copy : copies.of(topic)) {
-                goal.endsOf(copy.partition()).ifOkOrElse(
-                        ends -> {
-                            if (waitedMillis >= NOTED_WAIT_MILLIS && copy.trouble().isEmpty() && !copy.hasReached(ends.highWatermark())) {
-                                why.add(copy.partition(), whyBehind(copy));
-                            }
-                        },
-                        refusal -> why.add(copy.partition(), refusal.message()));
+                goal.endsOf(copy.partition())
+                        .ifOkOrElse(
+                                ends -> {
+                                    if (waitedMillis >= NOTED_WAIT_MILLIS
+                                            && copy.trouble().isEmpty()
+                                            && !copy.hasReached(ends.highWatermark())) {
+                                        why.add(copy.partition(), whyBehind(copy));
+                                    }
+                                },
+                                refusal -> why.add(copy.partition(), refusal.message()));
             }
         }
         awaited = why.toList();
@@ -116,7 +121,8 @@ final class LinkStatus {
                 .flatMap(topic -> copies.of(topic).stream())
                 .filter(copy -> copy.report().isPresent())
                 .mapToLong(copy -> endsOf(copy)
-                        .map(ends -> Math.max(0, ends.highWatermark() - Math.max(ends.startOffset(), copy.nextOffset())))
+                        .map(ends ->
+                                Math.max(0, ends.highWatermark() - Math.max(ends.startOffset(), copy.nextOffset())))
                         .orElse(0L))
                 .sum();
     }
@@ -125,7 +131,8 @@ final class LinkStatus {
         Sentences troubles = new Sentences();
         sourceTrouble.ifPresent(troubles::add);
         Stream.of(problems, groupTroubles, awaited).flatMap(List::stream).forEach(troubles::add);
-        List<StoredLinkedTopic> copied = topics.stream().filter(LinkTable::isCopied).toList();
+        List<StoredLinkedTopic> copied =
+                topics.stream().filter(LinkTable::isCopied).toList();
         long behind = behind(copied);
         LinkDescription.Builder description = LinkDescription.newBuilder()
                 .setName(link.getName())
@@ -141,19 +148,31 @@ final class LinkStatus {
     }
 
     private LinkedTopic describe(StoredLinkedTopic topic, Sentences troubles) {
-        LinkedTopic.Builder described = LinkedTopic.newBuilder().setName(topic.getTopic()).setState(stateOf(topic));
+        LinkedTopic.Builder described =
+                LinkedTopic.newBuilder().setName(topic.getTopic()).setState(stateOf(topic));
         boolean isKnown = source.flatMap(known -> known.topic(topic)).isPresent();
         for (Copies.Copy copy : copies.of(topic)) {
-            long sourceEnd = endsOf(copy).filter(any -> isKnown).map(Ends::highWatermark).orElse(-1L);
+            long sourceEnd =
+                    endsOf(copy).filter(any -> isKnown).map(Ends::highWatermark).orElse(-1L);
             int number = copy.partition().number();
             if (LinkTable.isCopied(topic)) {
-                described.addPartitionsBuilder().setNextOffset(copy.nextOffset()).setSourceNextOffset(sourceEnd);
+                described
+                        .addPartitionsBuilder()
+                        .setNextOffset(copy.nextOffset())
+                        .setSourceNextOffset(sourceEnd);
                 copy.trouble().ifPresent(why -> troubles.add(copy.partition(), why));
-                copy.report().filter(report -> report.missedOffsets() > 0).ifPresent(any -> troubles.add(copy.partition(), MISSED));
+                copy.report()
+                        .filter(report -> report.missedOffsets() > 0)
+                        .ifPresent(any -> troubles.add(copy.partition(), MISSED));
             } else if (number < topic.getEndOffsetsCount()) {
-                described.addPartitionsBuilder().setNextOffset(topic.getEndOffsets(number)).setSourceNextOffset(sourceEnd);
+                described
+                        .addPartitionsBuilder()
+                        .setNextOffset(topic.getEndOffsets(number))
+                        .setSourceNextOffset(sourceEnd);
                 if (sourceEnd > topic.getEndOffsets(number)) {
-                    troubles.add(copy.partition(), "the source has got records after the promotion; move their producer, and send them again");
+                    troubles.add(
+                            copy.partition(),
+                            "the source has got records after the promotion; move their producer, and send them again");
                 }
             }
         }
@@ -166,7 +185,9 @@ final class LinkStatus {
     /** A topic counts as following only if the time holds for it. */
     private LinkedTopic.State stateOf(StoredLinkedTopic topic) {
         if (!LinkTable.isCopied(topic)) {
-            return topic.getStage() == Stage.STAGE_PROMOTED ? LinkedTopic.State.STATE_PROMOTED : LinkedTopic.State.STATE_PROMOTING;
+            return topic.getStage() == Stage.STAGE_PROMOTED
+                    ? LinkedTopic.State.STATE_PROMOTED
+                    : LinkedTopic.State.STATE_PROMOTING;
         }
         if (copies.isHalted(topic)) {
             return LinkedTopic.State.STATE_HALTED;

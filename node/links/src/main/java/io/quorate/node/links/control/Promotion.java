@@ -1,23 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.function.Consumer;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.Group;
-import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.quorate.v1.PromoteLinkRequest;
-import io.quorate.v1.PromoteLinkResponse;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
 import java.util.Set;
-import io.quorate.internal.v1.StoredLinkedTopic.Stage;
-import io.quorate.internal.v1.StoredLinkedTopic;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * One attempt to promote topics. It reads the source twice, and demands that nothing has moved, that nothing is open, and that
@@ -63,8 +63,12 @@ final class Promotion {
                 answer.accept(new Result.Refused<>(whyUnknown().orElseThrow()));
                 return;
             }
-            leader.readSource(read -> read.orRefuse(answer, first -> leader.after(QUIET_MILLIS, () -> leader.readSource(
-                    again -> again.orRefuse(answer, second -> leader.askCopies(copies -> decide(first, second, copies)))))));
+            leader.readSource(read -> read.orRefuse(
+                    answer,
+                    first -> leader.after(
+                            QUIET_MILLIS,
+                            () -> leader.readSource(again -> again.orRefuse(
+                                    answer, second -> leader.askCopies(copies -> decide(first, second, copies)))))));
         }));
     }
 
@@ -82,20 +86,23 @@ final class Promotion {
     }
 
     private Optional<Refusal> whyUnknown() {
-        Set<String> known = new TreeSet<>(leader.topics().stream().map(StoredLinkedTopic::getTopic).toList());
+        Set<String> known = new TreeSet<>(
+                leader.topics().stream().map(StoredLinkedTopic::getTopic).toList());
         return request.getTopicsList().stream()
                 .filter(topic -> !known.contains(topic))
                 .findFirst()
                 .map(topic -> Refusal.of(
                                 Reason.UNKNOWN_TOPIC,
-                                "link \"" + request.getLink() + "\" has no topic \"" + topic + "\"; `quorate link describe` lists them")
+                                "link \"" + request.getLink() + "\" has no topic \"" + topic
+                                        + "\"; `quorate link describe` lists them")
                         .with("topic", topic));
     }
 
     private void decide(SourceState first, SourceState second, Copies copies) {
         List<StoredLinkedTopic> open = open();
-        List<StoredLinkedTopic> promoted =
-                open.stream().map(topic -> promoted(topic, first, second, copies)).toList();
+        List<StoredLinkedTopic> promoted = open.stream()
+                .map(topic -> promoted(topic, first, second, copies))
+                .toList();
         checkGroups(open, first, second);
         if (!obstacles.isEmpty() || request.getDryRun()) {
             respond();
@@ -116,7 +123,9 @@ final class Promotion {
     private StoredLinkedTopic promoted(StoredLinkedTopic topic, SourceState first, SourceState second, Copies copies) {
         List<Copies.Copy> own = copies.of(topic);
         boolean isGone = second.topic(topic).isEmpty();
-        if (second.topic(topic).filter(found -> found.partitions().size() > own.size()).isPresent()) {
+        if (second.topic(topic)
+                .filter(found -> found.partitions().size() > own.size())
+                .isPresent()) {
             obstacles.add("topic \"" + topic.getTopic() + "\" has more partitions at the source; try again");
         }
         StoredLinkedTopic checked = copies.hasReached(topic, second, Ends::highWatermark)
@@ -132,19 +141,22 @@ final class Promotion {
                     .or(() -> whyNotEqual(copy, ends))
                     .ifPresent(why -> obstacles.add(copy.partition(), why));
             // A position that an application has stored must never meet another record here.
-            promoted.addEndOffsets(Math.max(copy.nextOffset(), ends.map(Ends::highWatermark).orElse(0L)));
+            promoted.addEndOffsets(
+                    Math.max(copy.nextOffset(), ends.map(Ends::highWatermark).orElse(0L)));
         }
         return promoted.build();
     }
 
-    private static Optional<String> whyNotStill(Copies.Copy copy, boolean isGone, SourceState first, SourceState second) {
+    private static Optional<String> whyNotStill(
+            Copies.Copy copy, boolean isGone, SourceState first, SourceState second) {
         if (isGone) {
             return Optional.empty();
         }
         Result<Optional<String>> why = first.endsOf(copy.partition())
                 .flatMap(before -> second.endsOf(copy.partition()).map(now -> {
                     if (now.stableOffset() < now.highWatermark()) {
-                        return Optional.of("a transaction is open at the source; let its producer finish, or abort it there");
+                        return Optional.of(
+                                "a transaction is open at the source; let its producer finish, or abort it there");
                     }
                     return now.highWatermark() == before.highWatermark()
                             ? Optional.empty()
@@ -159,7 +171,8 @@ final class Promotion {
         if (copy.isHalted()) {
             return copy.trouble().filter(any -> !request.getAcceptDifferences());
         }
-        if (ends.filter(known -> copy.hasReached(known.highWatermark()) && copy.nextOffset() == known.highWatermark()).isEmpty()) {
+        if (ends.filter(known -> copy.hasReached(known.highWatermark()) && copy.nextOffset() == known.highWatermark())
+                .isEmpty()) {
             return copy.trouble().or(() -> Optional.of("the copy has not reached the end of the source yet"));
         }
         return copy.report()
@@ -168,7 +181,8 @@ final class Promotion {
     }
 
     private void checkGroups(List<StoredLinkedTopic> open, SourceState first, SourceState second) {
-        Set<String> names = new TreeSet<>(open.stream().map(StoredLinkedTopic::getTopic).toList());
+        Set<String> names =
+                new TreeSet<>(open.stream().map(StoredLinkedTopic::getTopic).toList());
         Map<String, Group> before = new TreeMap<>();
         first.groups().forEach(group -> before.put(group.name(), group));
         for (Group group : second.groups()) {
@@ -181,7 +195,8 @@ final class Promotion {
             if (group.hasMembers() || !group.equals(before.get(group.name()))) {
                 obstacles.add(subject + "is active at the source; stop its consumers");
             } else if (!others.isEmpty()) {
-                obstacles.add(subject + "also reads " + others + "; promote those topics too, or delete its offsets in them at the source");
+                obstacles.add(subject + "also reads " + others
+                        + "; promote those topics too, or delete its offsets in them at the source");
             }
         }
     }
@@ -191,7 +206,8 @@ final class Promotion {
         answer.accept(new Result.Ok<>(PromoteLinkResponse.newBuilder()
                 .addAllTopics(named.stream().map(StoredLinkedTopic::getTopic).toList())
                 .addAllObstacles(obstacles.toList())
-                .setDone(obstacles.isEmpty() && named.stream().allMatch(topic -> topic.getStage() == Stage.STAGE_PROMOTED))
+                .setDone(obstacles.isEmpty()
+                        && named.stream().allMatch(topic -> topic.getStage() == Stage.STAGE_PROMOTED))
                 .build()));
     }
 }

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.ArrayList;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.groups.api.CopiedOffsets;
 import io.quorate.node.links.source.SourceCalls.Ends;
+import java.util.ArrayList;
 import java.util.List;
-import io.quorate.node.cluster.service.NodeContext;
 import java.util.Optional;
-import io.quorate.node.api.Result;
 import java.util.Set;
-import io.quorate.internal.v1.StoredLinkedTopic.Stage;
-import io.quorate.internal.v1.StoredLinkedTopic;
-import java.util.concurrent.TimeUnit;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Finds out until when a link has copied, and copies its groups. A round has three steps:
@@ -86,7 +86,8 @@ final class Rounds {
                 store(round, source, copies);
             } else if (awaited.stream().anyMatch(topic -> !isReachable(topic, source, copies))) {
                 isSyncDue |= awaited.stream().anyMatch(topic -> source.topic(topic).stream()
-                        .anyMatch(found -> found.partitions().size() > copies.of(topic).size()));
+                        .anyMatch(found ->
+                                found.partitions().size() > copies.of(topic).size()));
                 end(round.startNanos());
             } else if (millisSince(readNanos) < REREAD_MILLIS) {
                 leader.after(Math.max(POLL_MILLIS, millisSince(readNanos) / 4), () -> await(round, source, readNanos));
@@ -101,8 +102,11 @@ final class Rounds {
 
     private static boolean isReachable(StoredLinkedTopic topic, SourceState source, Copies copies) {
         List<Copies.Copy> own = copies.of(topic);
-        return source.topic(topic).filter(found -> found.partitions().size() == own.size()).isPresent()
-                && own.stream().allMatch(copy -> source.knownEnds(copy.partition()).isPresent());
+        return source.topic(topic)
+                        .filter(found -> found.partitions().size() == own.size())
+                        .isPresent()
+                && own.stream()
+                        .allMatch(copy -> source.knownEnds(copy.partition()).isPresent());
     }
 
     private void store(Round round, SourceState source, Copies copies) {
@@ -117,7 +121,10 @@ final class Rounds {
                 next = leader.tombstones().onComplete(topic, source.startMillis());
             }
             // A busy topic is never at its very end, and an open transaction holds its copy back.
-            if (isComplete || round.before().filter(earlier -> copies.hasReached(topic, earlier, Ends::stableOffset)).isPresent()) {
+            if (isComplete
+                    || round.before()
+                            .filter(earlier -> copies.hasReached(topic, earlier, Ends::stableOffset))
+                            .isPresent()) {
                 next = next.toBuilder().setStage(Stage.STAGE_FOLLOWING).build();
             }
             if (!next.equals(topic)) {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
+import io.quorate.node.links.source.SourceCalls.Partition;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import io.quorate.node.links.source.SourceCalls.Partition;
 import java.util.stream.Stream;
 
 /** Collects a bounded list of sentences for an operator. Partitions with the same cause share one. */
@@ -34,7 +34,8 @@ final class Sentences {
             return partitions.isEmpty() ? each.getKey() : partitions.get(0) + others + ": " + each.getKey();
         });
         return causes.size() > MAX_SENTENCES
-                ? Stream.concat(first, Stream.of("and " + (causes.size() - MAX_SENTENCES) + " more")).toList()
+                ? Stream.concat(first, Stream.of("and " + (causes.size() - MAX_SENTENCES) + " more"))
+                        .toList()
                 : first.toList();
     }
 }

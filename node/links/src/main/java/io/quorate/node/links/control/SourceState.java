@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import io.quorate.node.links.source.SourceCalls.Cluster;
-import java.util.function.Consumer;
-import io.quorate.node.links.source.SourceCalls.Ends;
-import io.quorate.node.links.source.SourceCalls.Group;
-import io.quorate.node.cluster.link.LinkTable;
-import java.util.List;
-import java.util.Map;
-import io.quorate.node.cluster.service.NodeContext;
-import java.util.Optional;
-import io.quorate.node.links.source.SourceCalls.Partition;
-import io.quorate.node.api.Result;
-import java.util.Set;
-import io.quorate.node.links.source.Source;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.links.source.Source;
+import io.quorate.node.links.source.SourceCalls.Cluster;
+import io.quorate.node.links.source.SourceCalls.Ends;
+import io.quorate.node.links.source.SourceCalls.Group;
+import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Topic;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * The groups and the ends of a source. The ends are read after the groups. So a copy that has reached them has the input of each
@@ -39,12 +39,23 @@ record SourceState(long startMillis, List<Group> groups, Cluster cluster, Map<Pa
                 copied.add(topic.getTopic());
             }
         }
-        source.readGroups(copied, read -> read.orRefuse(answer, groups -> source.describe(
-                link.getSourceClusterId(),
-                Optional.of(all),
-                described -> described.orRefuse(answer, cluster -> source.findEnds(
-                        cluster.topics().values().stream().flatMap(Source::targetsOf).toList(),
-                        ends -> answer.accept(new Result.Ok<>(new SourceState(startMillis, groups, cluster, ends))))))));
+        source.readGroups(
+                copied,
+                read -> read.orRefuse(
+                        answer,
+                        groups -> source.describe(
+                                link.getSourceClusterId(),
+                                Optional.of(all),
+                                described -> described.orRefuse(
+                                        answer,
+                                        cluster -> source.findEnds(
+                                                cluster.topics().values().stream()
+                                                        .flatMap(Source::targetsOf)
+                                                        .toList(),
+                                                ends -> answer.accept(
+                                                        new Result.Ok<>(
+                                                                new SourceState(
+                                                                        startMillis, groups, cluster, ends))))))));
     }
 
     static boolean isSameTopic(StoredLinkedTopic linked, Topic topic) {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.Map;
-import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.service.NodeContext;
+import java.util.Map;
 import java.util.TreeMap;
 
 /**
@@ -40,13 +40,16 @@ final class Tombstones {
         }
         completeMillis.merge(topic.getGroupId(), atMillis, Math::max);
         // The next leader begins with the stored time.
-        return !topic.getMayLackTombstones() && atMillis - topic.getCompleteMs() > keptMillis / 4 && settings.asksForCompaction()
+        return !topic.getMayLackTombstones()
+                        && atMillis - topic.getCompleteMs() > keptMillis / 4
+                        && settings.asksForCompaction()
                 ? topic.toBuilder().setCompleteMs(atMillis).build()
                 : topic;
     }
 
     static String warning(StoredLinkedTopic topic) {
-        return "topic \"" + topic.getTopic() + "\" has lagged for longer than its delete.retention.ms, so it may keep values"
+        return "topic \"" + topic.getTopic()
+                + "\" has lagged for longer than its delete.retention.ms, so it may keep values"
                 + " that the source has deleted";
     }
 }

@@ -1,34 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.function.Predicate;
-import java.util.ArrayList;
-import io.quorate.node.links.source.SourceCalls.Cluster;
-import java.util.Comparator;
-import java.util.function.Consumer;
-import java.util.Iterator;
-import io.quorate.v1.LinkSelection;
-import io.quorate.node.cluster.link.LinkTable;
-import java.util.List;
-import java.util.Map;
-import io.quorate.node.cluster.service.NodeContext;
-import java.util.Objects;
-import java.util.Optional;
-import io.quorate.node.cluster.metadata.Outcome;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
-import java.util.Set;
-import io.quorate.node.links.source.Source;
-import io.quorate.internal.v1.StoredLinkedTopic.Stage;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
-import io.quorate.node.links.source.SourceCalls.Topic;
-import io.quorate.node.cluster.metadata.TopicChanges;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.node.cluster.metadata.Outcome;
+import io.quorate.node.cluster.metadata.TopicChanges;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.links.source.Source;
+import io.quorate.node.links.source.SourceCalls.Cluster;
+import io.quorate.node.links.source.SourceCalls.Topic;
+import io.quorate.v1.LinkSelection;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Creates the selected topics of a source here, and gives the copies their partitions and settings. Event loop only. */
 record TopicSync(NodeContext node, Source source) {
@@ -41,19 +40,26 @@ record TopicSync(NodeContext node, Source source) {
 
     /** Leaves out the topics that the link has promoted. */
     void select(StoredLink link, Consumer<Result<Selected>> answer) {
-        source.describe(link.getSourceClusterId(), Optional.empty(), described -> described.orRefuse(answer, cluster -> {
-            List<Topic> topics = cluster.topics().values().stream()
-                    .filter(selectionOf(link))
-                    .filter(topic -> own(link, topic.name()).stream().allMatch(LinkTable::isCopied))
-                    .sorted(Comparator.comparing(Topic::name))
-                    .toList();
-            Set<String> names = new TreeSet<>(topics.stream().map(Topic::name).toList());
-            source.readSettings(names, read -> answer.accept(read.map(texts -> {
-                Map<String, Result<TopicSettings.Change>> settings = new TreeMap<>();
-                names.forEach(name -> settings.put(name, CopiedSettings.of(texts.getOrDefault(name, Map.of()))));
-                return new Selected(cluster, topics, settings);
-            })));
-        }));
+        source.describe(
+                link.getSourceClusterId(),
+                Optional.empty(),
+                described -> described.orRefuse(answer, cluster -> {
+                    List<Topic> topics = cluster.topics().values().stream()
+                            .filter(selectionOf(link))
+                            .filter(topic -> own(link, topic.name()).stream().allMatch(LinkTable::isCopied))
+                            .sorted(Comparator.comparing(Topic::name))
+                            .toList();
+                    Set<String> names =
+                            new TreeSet<>(topics.stream().map(Topic::name).toList());
+                    source.readSettings(
+                            names,
+                            read -> answer.accept(read.map(texts -> {
+                                Map<String, Result<TopicSettings.Change>> settings = new TreeMap<>();
+                                names.forEach(name ->
+                                        settings.put(name, CopiedSettings.of(texts.getOrDefault(name, Map.of()))));
+                                return new Selected(cluster, topics, settings);
+                            })));
+                }));
     }
 
     private static Predicate<Topic> selectionOf(StoredLink link) {
@@ -69,7 +75,8 @@ record TopicSync(NodeContext node, Source source) {
     }
 
     private Optional<StoredLinkedTopic> own(StoredLink link, String topic) {
-        return node.registry().links().topic(topic).filter(found -> found.getLink().equals(link.getName()));
+        return node.registry().links().topic(topic).filter(found -> found.getLink()
+                .equals(link.getName()));
     }
 
     /** Tells why a topic could not be created here; empty if it could, or if the link has it. */
@@ -77,10 +84,9 @@ record TopicSync(NodeContext node, Source source) {
         if (own(link, topic.name()).isPresent()) {
             return Optional.empty();
         }
-        return settingsOf(selected, topic)
-                                .flatMap(settings -> node.metadata()
-                                        .topicChanges()
-                                        .checkCreation(topic.name(), topic.partitions().size(), 0, List.of(), settings))
+        return settingsOf(selected, topic).flatMap(settings -> node.metadata()
+                                .topicChanges()
+                                .checkCreation(topic.name(), topic.partitions().size(), 0, List.of(), settings))
                         instanceof Result.Refused<TopicState> refused
                 ? Optional.of(problem(topic, refused.refusal()))
                 : Optional.empty();
@@ -99,12 +105,21 @@ record TopicSync(NodeContext node, Source source) {
 
     /** Answers with the problems that are left, by topic. */
     void run(StoredLink link, Consumer<Result<Map<String, String>>> answer) {
-        select(link, result -> result.orRefuse(answer, selected -> {
-            List<StoredLinkedTopic> known = node.registry().links().topicsOf(link.getName());
-            // Once all is promoted, the move is over. The source's later topics belong to nobody here.
-            boolean isOver = !known.isEmpty() && known.stream().noneMatch(LinkTable::isCopied);
-            changeEach(link, selected, isOver ? List.<Topic>of().iterator() : selected.topics().iterator(), new TreeMap<>(), answer);
-        }));
+        select(
+                link,
+                result -> result.orRefuse(answer, selected -> {
+                    List<StoredLinkedTopic> known = node.registry().links().topicsOf(link.getName());
+                    // Once all is promoted, the move is over. The source's later topics belong to nobody here.
+                    boolean isOver = !known.isEmpty() && known.stream().noneMatch(LinkTable::isCopied);
+                    changeEach(
+                            link,
+                            selected,
+                            isOver
+                                    ? List.<Topic>of().iterator()
+                                    : selected.topics().iterator(),
+                            new TreeMap<>(),
+                            answer);
+                }));
     }
 
     /** One after the other, so that each placement sees the ones before. */
@@ -133,7 +148,8 @@ record TopicSync(NodeContext node, Source source) {
 
     /** A promotion runs a sync of its own, which may have created the topic a moment ago. */
     private boolean isProblem(StoredLink link, Topic topic, Refusal refusal) {
-        return refusal.reason() != Reason.TOPIC_EXISTS || own(link, topic.name()).isEmpty();
+        return refusal.reason() != Reason.TOPIC_EXISTS
+                || own(link, topic.name()).isEmpty();
     }
 
     /** Returns false if there is nothing to change. There is no answer then. */

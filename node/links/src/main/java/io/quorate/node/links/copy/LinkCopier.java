@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
-import java.util.ArrayList;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.links.copy.PartitionCopier.Phase;
+import io.quorate.node.links.source.Source;
+import io.quorate.node.links.source.SourceCalls;
 import io.quorate.node.links.source.SourceCalls.Fetched;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.links.source.SourceCalls.Target;
 import io.quorate.node.replication.group.GroupName;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import io.quorate.node.cluster.service.NodeContext;
 import java.util.Optional;
-import io.quorate.node.links.source.SourceCalls.Partition;
-import io.quorate.node.api.Result;
 import java.util.Set;
-import io.quorate.node.links.source.Source;
-import io.quorate.node.links.source.SourceCalls;
-import io.quorate.internal.v1.StoredLink;
-import io.quorate.internal.v1.StoredLinkedTopic;
-import io.quorate.node.links.source.SourceCalls.Target;
-import java.util.concurrent.TimeUnit;
-import io.quorate.node.api.TopicSetting;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import io.quorate.node.links.copy.PartitionCopier.Phase;
+import java.util.concurrent.TimeUnit;
 
 /** Makes the calls to one source for all partitions of its link that this node leads. Event loop only. */
 public final class LinkCopier {
@@ -157,7 +157,8 @@ public final class LinkCopier {
         long bytes = 0;
         for (PartitionCopier each : asked) {
             Result<Fetched> answer = Source.answerFor(each.partition(), answers);
-            if (answer instanceof Result.Ok<Fetched> fetched && !fetched.value().pieces().isEmpty()) {
+            if (answer instanceof Result.Ok<Fetched> fetched
+                    && !fetched.value().pieces().isEmpty()) {
                 bytes += fetched.value().pieces().stream()
                         .flatMap(piece -> piece.batch().stream())
                         .mapToLong(batch -> batch.payload().size())
@@ -184,7 +185,8 @@ public final class LinkCopier {
     private long largestBatchBytes(List<PartitionCopier> ready) {
         return ready.stream()
                 .flatMap(each -> node.registry().topic(each.name().topic()).stream())
-                .mapToLong(topic -> Math.min(SourceCalls.MAX_BATCH_BYTES, topic.settings().get(TopicSetting.MAX_BATCH_BYTES)))
+                .mapToLong(topic ->
+                        Math.min(SourceCalls.MAX_BATCH_BYTES, topic.settings().get(TopicSetting.MAX_BATCH_BYTES)))
                 .reduce(0, Math::max);
     }
 

@@ -1,30 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.links.source.Source;
 import io.quorate.node.links.source.SourceCalls.Cluster;
 import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.EpochEnd;
 import io.quorate.node.links.source.SourceCalls.Fetched;
-import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.links.source.SourceCalls.Leader;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.links.source.SourceCalls.Target;
+import io.quorate.node.links.source.SourceCalls.Topic;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.link.LinkProgress;
 import io.quorate.node.replication.link.LinkState;
 import io.quorate.node.replication.link.LinkStep;
 import java.util.List;
-import io.quorate.node.cluster.service.NodeContext;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
 import java.util.Optional;
-import io.quorate.node.links.source.SourceCalls.Partition;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
-import io.quorate.node.links.source.Source;
-import io.quorate.node.api.StoredBatch;
-import io.quorate.internal.v1.StoredLinkedTopic;
-import io.quorate.node.links.source.SourceCalls.Target;
 import java.util.concurrent.TimeUnit;
-import io.quorate.node.links.source.SourceCalls.Topic;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what one partition that this node leads needs next from its source. The end of its log is its position, so
@@ -143,14 +143,18 @@ final class PartitionCopier {
     }
 
     private void step(LinkStep step, Runnable then) {
-        node.partitions().link(name, step, result -> result.ifOkOrElse(
-                now -> {
-                    // Another leader may have copied from another history meanwhile.
-                    isChecked &= now.generation() == progress.generation();
-                    progress = now;
-                    then.run();
-                },
-                this::onOwnRefusal));
+        node.partitions()
+                .link(
+                        name,
+                        step,
+                        result -> result.ifOkOrElse(
+                                now -> {
+                                    // Another leader may have copied from another history meanwhile.
+                                    isChecked &= now.generation() == progress.generation();
+                                    progress = now;
+                                    then.run();
+                                },
+                                this::onOwnRefusal));
     }
 
     private void onOwnRefusal(Refusal refusal) {
@@ -168,7 +172,10 @@ final class PartitionCopier {
     /** A broker that has just started may lack a topic, or name an old leader. So only another id is final. */
     private void place(@Nullable Topic found) {
         String id = progress.state().sourceTopicId();
-        if (found != null && !id.isEmpty() && !found.id().isEmpty() && !found.id().equals(id)) {
+        if (found != null
+                && !id.isEmpty()
+                && !found.id().isEmpty()
+                && !found.id().equals(id)) {
             halt("the source has deleted the topic, and created it again");
         } else if (found == null || name.partition() >= found.partitions().size()) {
             stall("the source does not have it any more");
@@ -309,7 +316,8 @@ final class PartitionCopier {
         if (ends.highWatermark() < fetchOffset()) {
             haltAtLoss(ends.highWatermark());
         } else if (ends.startOffset() <= fetchOffset()) {
-            onSourceRefusal(Refusal.of(Reason.NOT_LEADER, "the source does not serve offset " + fetchOffset() + " yet"));
+            onSourceRefusal(
+                    Refusal.of(Reason.NOT_LEADER, "the source does not serve offset " + fetchOffset() + " yet"));
         } else if (phase == Phase.UNCOMPARED) {
             onChecked();
         } else {

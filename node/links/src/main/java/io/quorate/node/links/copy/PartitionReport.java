@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
-import java.util.ArrayList;
 import io.quorate.internal.v1.CopyReport;
+import java.util.ArrayList;
 import java.util.List;
 
 /**

@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
-import java.util.ArrayList;
-import java.util.function.Consumer;
-import io.quorate.node.replication.group.GroupName;
-import io.quorate.wire.InvalidBatchException;
-import java.util.List;
+import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Marks;
-import io.quorate.node.cluster.service.NodeContext;
-import java.util.OptionalLong;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSink;
 import io.quorate.node.api.ReadSpec;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.wire.RecordCursor;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.Slice;
-import io.quorate.logstore.StorageException;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.wire.InvalidBatchException;
+import io.quorate.wire.RecordCursor;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /** Compares the first record of a batch from the source with the record at its offset in the copy. Event loop only. */
 final class RecordComparison implements ReadSink {
@@ -75,14 +75,16 @@ final class RecordComparison implements ReadSink {
             for (StoredBatch batch : own) {
                 for (RecordCursor record = batch.open().cursor(); record.next(); ) {
                     if (record.offset() == wanted.offset()) {
-                        return new Result.Ok<>(record.timestamp() == wanted.timestamp() && record.hasSameContent(wanted));
+                        return new Result.Ok<>(
+                                record.timestamp() == wanted.timestamp() && record.hasSameContent(wanted));
                     }
                 }
             }
             return new Result.Ok<>(true);
         } catch (InvalidBatchException undecodable) {
             // Both sides may store a batch that nobody can open. Its bytes must then be equal.
-            return new Result.Ok<>(own.stream().anyMatch(batch -> batch.payload().equals(theirs.payload())));
+            return new Result.Ok<>(
+                    own.stream().anyMatch(batch -> batch.payload().equals(theirs.payload())));
         }
     }
 

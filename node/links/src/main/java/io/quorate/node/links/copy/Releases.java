@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
-import java.util.ArrayList;
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.hosting.Partitions;
 import io.quorate.node.replication.link.LinkProgress;
 import io.quorate.node.replication.link.LinkStep;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.quorate.node.replication.hosting.Partitions;
 import java.util.function.Predicate;
-import io.quorate.internal.v1.StoredLinkedTopic;
 
 /**
  * Lets the promoted partitions that this node leads take appends. Each new leader repeats that, also after the link is deleted,

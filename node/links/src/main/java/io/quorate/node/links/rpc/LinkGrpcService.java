@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.rpc;
 
+import io.grpc.stub.StreamObserver;
+import io.quorate.node.links.api.LinkApi;
 import io.quorate.node.protocol.rpc.Answers;
 import io.quorate.v1.CreateLinkRequest;
 import io.quorate.v1.CreateLinkResponse;
@@ -8,13 +10,11 @@ import io.quorate.v1.DeleteLinkRequest;
 import io.quorate.v1.DeleteLinkResponse;
 import io.quorate.v1.DescribeLinkRequest;
 import io.quorate.v1.DescribeLinkResponse;
-import io.quorate.node.links.api.LinkApi;
 import io.quorate.v1.LinkServiceGrpc;
 import io.quorate.v1.ListLinksRequest;
 import io.quorate.v1.ListLinksResponse;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
-import io.grpc.stub.StreamObserver;
 
 /** Implements {@code quorate.v1.LinkService} behind the door. Event loop only. */
 final class LinkGrpcService extends LinkServiceGrpc.LinkServiceImplBase {
@@ -25,14 +25,22 @@ final class LinkGrpcService extends LinkServiceGrpc.LinkServiceImplBase {
 
     @Override
     public void describeLink(DescribeLinkRequest request, StreamObserver<DescribeLinkResponse> client) {
-        Answers.serve(client, LinkApi.class, links -> links.describe(
-                request.getLink(), Answers.to(client, link -> DescribeLinkResponse.newBuilder().setLink(link).build())));
+        Answers.serve(
+                client,
+                LinkApi.class,
+                links -> links.describe(request.getLink(), Answers.to(client, link -> DescribeLinkResponse.newBuilder()
+                        .setLink(link)
+                        .build())));
     }
 
     @Override
     public void listLinks(ListLinksRequest request, StreamObserver<ListLinksResponse> client) {
-        Answers.serve(client, LinkApi.class, links -> links.list(
-                Answers.to(client, all -> ListLinksResponse.newBuilder().addAllLinks(all).build())));
+        Answers.serve(
+                client,
+                LinkApi.class,
+                links -> links.list(Answers.to(
+                        client,
+                        all -> ListLinksResponse.newBuilder().addAllLinks(all).build())));
     }
 
     @Override
@@ -42,7 +50,11 @@ final class LinkGrpcService extends LinkServiceGrpc.LinkServiceImplBase {
 
     @Override
     public void deleteLink(DeleteLinkRequest request, StreamObserver<DeleteLinkResponse> client) {
-        Answers.serve(client, LinkApi.class, links -> links.delete(
-                request, Answers.to(client, deleted -> DeleteLinkResponse.newBuilder().setDeleted(deleted).build())));
+        Answers.serve(
+                client,
+                LinkApi.class,
+                links -> links.delete(request, Answers.to(client, deleted -> DeleteLinkResponse.newBuilder()
+                        .setDeleted(deleted)
+                        .build())));
     }
 }

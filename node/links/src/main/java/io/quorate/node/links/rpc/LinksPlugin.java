@@ -2,44 +2,52 @@
 package io.quorate.node.links.rpc;
 
 import io.grpc.BindableService;
-import io.quorate.node.protocol.call.Calls;
-import java.util.function.Consumer;
-import io.quorate.node.groups.routing.ConsumerGroups;
-import io.quorate.node.seam.EventLoop;
 import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.OwnView;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.cluster.service.NodeService;
+import io.quorate.node.cluster.service.Services;
+import io.quorate.node.groups.routing.ConsumerGroups;
 import io.quorate.node.links.api.LinkActions;
-import io.quorate.v1.LinkDescription;
 import io.quorate.node.links.service.LinkService;
-import io.quorate.v1.LinkServiceGrpc;
 import io.quorate.node.links.source.LinkSources;
+import io.quorate.node.protocol.call.Calls;
+import io.quorate.node.protocol.plugin.Plugin;
+import io.quorate.node.protocol.plugin.Snapshots;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkServiceGrpc;
 import io.quorate.v1.LinkedTopic;
 import java.util.List;
 import java.util.Map;
-import io.prometheus.metrics.model.snapshots.MetricSnapshot;
-import io.quorate.node.cluster.service.NodeContext;
-import io.quorate.node.cluster.service.NodeService;
-import io.quorate.node.api.OwnView;
-import io.quorate.node.protocol.plugin.Plugin;
-import io.quorate.node.cluster.service.Services;
-import io.quorate.node.protocol.plugin.Snapshots;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
-import java.util.TreeMap;
 
 /** Plugs links into a server. It comes after the plugin of consumer groups. */
 public record LinksPlugin(LinkSources sources) implements Plugin {
     @Override
     public NodeService newService(NodeContext node) {
-        return new LinkService(node, sources, node.services().find(ConsumerGroups.class).orElseThrow().copiedOffsets());
+        return new LinkService(
+                node,
+                sources,
+                node.services().find(ConsumerGroups.class).orElseThrow().copiedOffsets());
     }
 
     @Override
     public void addCalls(Calls calls) {
-        calls.add(LinkServiceGrpc.getCreateLinkMethod(), request -> LinkActions.create(request.getLink(), request.getDryRun()))
+        calls.add(
+                        LinkServiceGrpc.getCreateLinkMethod(),
+                        request -> LinkActions.create(request.getLink(), request.getDryRun()))
                 .post("/v1/links", "Create a link");
         calls.add(LinkServiceGrpc.getListLinksMethod(), LinkActions.LIST).get("/v1/links", "List the links");
-        calls.add(LinkServiceGrpc.getDescribeLinkMethod(), LinkActions.DESCRIBE).get("/v1/links/{link}", "Describe a link");
-        calls.add(LinkServiceGrpc.getPromoteLinkMethod(), request -> LinkActions.promote(request.getLink(), request.getDryRun()))
+        calls.add(LinkServiceGrpc.getDescribeLinkMethod(), LinkActions.DESCRIBE)
+                .get("/v1/links/{link}", "Describe a link");
+        calls.add(
+                        LinkServiceGrpc.getPromoteLinkMethod(),
+                        request -> LinkActions.promote(request.getLink(), request.getDryRun()))
                 .post("/v1/links/{link}/promote", "Promote the topics of a link");
         calls.add(LinkServiceGrpc.getDeleteLinkMethod(), request -> LinkActions.delete(request.getLink()))
                 .delete("/v1/links/{link}", "Delete a link");
@@ -52,7 +60,8 @@ public record LinksPlugin(LinkSources sources) implements Plugin {
 
     @Override
     public Supplier<List<MetricSnapshot>> metrics(OwnView view, Services services) {
-        List<LinkDescription> links = services.find(LinkService.class).map(LinkService::descriptions).orElse(List.of());
+        List<LinkDescription> links =
+                services.find(LinkService.class).map(LinkService::descriptions).orElse(List.of());
         return () -> links.isEmpty()
                 ? List.of()
                 : List.of(
@@ -75,7 +84,8 @@ public record LinksPlugin(LinkSources sources) implements Plugin {
                                         .count()));
     }
 
-    private static MetricSnapshot gauge(String name, String help, List<LinkDescription> links, ToDoubleFunction<LinkDescription> value) {
+    private static MetricSnapshot gauge(
+            String name, String help, List<LinkDescription> links, ToDoubleFunction<LinkDescription> value) {
         Map<Labels, Double> values = new TreeMap<>();
         links.forEach(link -> values.put(Labels.of("link", link.getName()), value.applyAsDouble(link)));
         return Snapshots.gauge(name, help, values);

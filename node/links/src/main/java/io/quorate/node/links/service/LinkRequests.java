@@ -2,28 +2,28 @@
 package io.quorate.node.links.service;
 
 import io.quorate.internal.v1.ChangeLinksCommand;
-import java.util.function.Consumer;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.links.api.LinkApi;
+import io.quorate.node.links.control.LinkLeader;
+import io.quorate.node.links.control.LinkPlan;
+import io.quorate.node.links.source.LinkSources;
+import io.quorate.node.links.source.Source;
+import io.quorate.node.text.PlainName;
 import io.quorate.v1.CreateLinkRequest;
 import io.quorate.v1.CreateLinkResponse;
 import io.quorate.v1.DeleteLinkRequest;
-import java.util.function.Function;
-import io.quorate.node.links.api.LinkApi;
 import io.quorate.v1.LinkDescription;
-import io.quorate.node.links.control.LinkLeader;
-import io.quorate.node.links.control.LinkPlan;
 import io.quorate.v1.LinkSelection;
-import io.quorate.node.links.source.LinkSources;
-import java.util.List;
-import io.quorate.node.cluster.service.NodeContext;
-import java.util.Optional;
-import io.quorate.node.text.PlainName;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
-import io.quorate.node.links.source.Source;
-import io.quorate.internal.v1.StoredLink;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Checks and answers the requests of operators. Event loop only. */
 final class LinkRequests implements LinkApi {
@@ -60,25 +60,38 @@ final class LinkRequests implements LinkApi {
                 .setSelection(request.getSelection())
                 .setMaxBytesPerSecond(request.getMaxBytesPerSecond())
                 .build();
-        whenLeading(answer, () -> plan(link, result -> result.orRefuse(answer, plan -> {
-            StoredLink planned = link.toBuilder().setSourceClusterId(plan.getSourceClusterId()).build();
-            Optional<Refusal> refusal = node.registry().links().whyNotCreated(planned);
-            boolean exists = node.registry().links().find(link.getName()) instanceof Result.Ok;
-            if (refusal.isPresent()) {
-                answer.accept(new Result.Refused<>(refusal.get()));
-            } else if (exists || request.getDryRun() || plan.getProblemsCount() > 0) {
-                answer.accept(new Result.Ok<>(plan.toBuilder().setCreated(exists).build()));
-            } else {
-                node.metadata().changeLinks(
-                        ChangeLinksCommand.newBuilder().setCreate(planned).build(),
-                        created -> answer.accept(created.map(done -> plan.toBuilder().setCreated(true).build())));
-            }
-        })));
+        whenLeading(
+                answer,
+                () -> plan(
+                        link,
+                        result -> result.orRefuse(answer, plan -> {
+                            StoredLink planned = link.toBuilder()
+                                    .setSourceClusterId(plan.getSourceClusterId())
+                                    .build();
+                            Optional<Refusal> refusal = node.registry().links().whyNotCreated(planned);
+                            boolean exists = node.registry().links().find(link.getName()) instanceof Result.Ok;
+                            if (refusal.isPresent()) {
+                                answer.accept(new Result.Refused<>(refusal.get()));
+                            } else if (exists || request.getDryRun() || plan.getProblemsCount() > 0) {
+                                answer.accept(new Result.Ok<>(
+                                        plan.toBuilder().setCreated(exists).build()));
+                            } else {
+                                node.metadata()
+                                        .changeLinks(
+                                                ChangeLinksCommand.newBuilder()
+                                                        .setCreate(planned)
+                                                        .build(),
+                                                created -> answer.accept(created.map(done -> plan.toBuilder()
+                                                        .setCreated(true)
+                                                        .build())));
+                            }
+                        })));
     }
 
     private void plan(StoredLink link, Consumer<Result<CreateLinkResponse>> answer) {
         if (isPlanning) {
-            answer.accept(new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another link is being planned").retryAfter(RETRY_MILLIS)));
+            answer.accept(new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another link is being planned")
+                    .retryAfter(RETRY_MILLIS)));
             return;
         }
         isPlanning = true;
@@ -100,10 +113,16 @@ final class LinkRequests implements LinkApi {
             return invalid("selection", "select either all topics, or topics by their names and prefixes");
         }
         if (selection.getPrefixesCount() > MAX_PREFIXES) {
-            return invalid("selection", "the selection has " + selection.getPrefixesCount() + " prefixes, the limit is " + MAX_PREFIXES + "; use shorter ones");
+            return invalid(
+                    "selection",
+                    "the selection has " + selection.getPrefixesCount() + " prefixes, the limit is " + MAX_PREFIXES
+                            + "; use shorter ones");
         }
         if (selection.getSerializedSize() > MAX_SELECTION_BYTES) {
-            return invalid("selection", "the selection has " + selection.getSerializedSize() + " bytes, the limit is " + MAX_SELECTION_BYTES + "; select by prefixes");
+            return invalid(
+                    "selection",
+                    "the selection has " + selection.getSerializedSize() + " bytes, the limit is " + MAX_SELECTION_BYTES
+                            + "; select by prefixes");
         }
         return request.getMaxBytesPerSecond() < 0
                 ? invalid("max_bytes_per_second", "a rate is 0 or more, not " + request.getMaxBytesPerSecond())
@@ -121,21 +140,30 @@ final class LinkRequests implements LinkApi {
 
     @Override
     public void list(Consumer<Result<List<LinkDescription>>> answer) {
-        whenLeading(answer, () -> answer.accept(Result.all(node.registry().links().all().stream()
-                .map(link -> leaders.apply(link.getName()).map(leader -> leader.describe().toBuilder().clearTopics().build()))
-                .toList())));
+        whenLeading(
+                answer,
+                () -> answer.accept(Result.all(node.registry().links().all().stream()
+                        .map(link -> leaders.apply(link.getName()).map(leader -> leader.describe().toBuilder()
+                                .clearTopics()
+                                .build()))
+                        .toList())));
     }
 
     @Override
     public void promote(PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
-        whenLeading(answer, () -> leaders.apply(request.getLink()).orRefuse(answer, leader -> leader.promote(request, answer)));
+        whenLeading(answer, () -> leaders.apply(request.getLink())
+                .orRefuse(answer, leader -> leader.promote(request, answer)));
     }
 
     @Override
     public void delete(DeleteLinkRequest request, Consumer<Result<Boolean>> answer) {
-        whenLeading(answer, () -> node.metadata().changeLinks(
-                ChangeLinksCommand.newBuilder().setDelete(request.getLink()).build(),
-                result -> answer.accept(result.isRefusedAs(Reason.UNKNOWN_LINK) ? new Result.Ok<>(false) : result)));
+        whenLeading(answer, () -> node.metadata()
+                .changeLinks(
+                        ChangeLinksCommand.newBuilder()
+                                .setDelete(request.getLink())
+                                .build(),
+                        result -> answer.accept(
+                                result.isRefusedAs(Reason.UNKNOWN_LINK) ? new Result.Ok<>(false) : result)));
     }
 
     private <T> void whenLeading(Consumer<Result<T>> answer, Runnable then) {

@@ -1,37 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.service;
 
-import java.util.ArrayList;
-import io.quorate.node.groups.api.CopiedOffsets;
-import io.quorate.node.links.control.Copies;
 import io.quorate.internal.v1.CopyReport;
-import io.quorate.node.links.copy.FetchRoom;
-import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.links.api.LinkApi;
-import io.quorate.node.links.copy.LinkCopier;
-import io.quorate.v1.LinkDescription;
-import io.quorate.node.links.control.LinkLeader;
-import io.quorate.node.links.source.LinkSources;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.ask.Questions;
 import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.cluster.service.NodeService;
+import io.quorate.node.groups.api.CopiedOffsets;
+import io.quorate.node.links.api.LinkApi;
+import io.quorate.node.links.control.Copies;
+import io.quorate.node.links.control.LinkLeader;
+import io.quorate.node.links.copy.FetchRoom;
+import io.quorate.node.links.copy.LinkCopier;
+import io.quorate.node.links.copy.PartitionReport;
+import io.quorate.node.links.copy.Releases;
+import io.quorate.node.links.source.LinkSources;
+import io.quorate.node.links.source.Source;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.replica.Replica;
+import io.quorate.v1.LinkDescription;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import io.quorate.node.cluster.service.NodeContext;
-import io.quorate.node.cluster.service.NodeService;
 import java.util.Optional;
-import io.quorate.node.links.copy.PartitionReport;
-import io.quorate.node.cluster.ask.Questions;
-import io.quorate.node.links.copy.Releases;
-import io.quorate.node.replication.replica.Replica;
-import io.quorate.node.api.Result;
-import io.quorate.node.links.source.Source;
-import io.quorate.internal.v1.StoredLinkedTopic.Stage;
-import io.quorate.internal.v1.StoredLink;
-import io.quorate.internal.v1.StoredLinkedTopic;
-import java.util.stream.Stream;
-import java.util.concurrent.TimeUnit;
-import io.quorate.node.cluster.metadata.TopicState;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Runs the links on one node. Each node copies the partitions that it leads, and the registry's leader also runs a {@link
@@ -91,8 +91,12 @@ public final class LinkService implements NodeService {
         this.releases = new Releases(node.partitions());
         this.requests = new LinkRequests(node, sources, this::leaderOf);
         coordinators.holdWhile(topic -> node.registry().links().isLinked(topic));
-        node.factory().findLinksIn(partition -> node.registry().links().whyNotWritable(partition.topic()).isPresent());
-        Copies.REPORT.register(node.questions(), (request, answer) -> answer.accept(new Result.Ok<>(report(request.getLink()))));
+        node.factory().findLinksIn(partition -> node.registry()
+                .links()
+                .whyNotWritable(partition.topic())
+                .isPresent());
+        Copies.REPORT.register(
+                node.questions(), (request, answer) -> answer.accept(new Result.Ok<>(report(request.getLink()))));
     }
 
     @Override
@@ -151,10 +155,14 @@ public final class LinkService implements NodeService {
         Map<GroupName, StoredLinkedTopic> promoted = new LinkedHashMap<>();
         int count = 0;
         for (StoredLinkedTopic topic : node.registry().links().topics()) {
-            List<TopicState.PartitionState> partitions = node.registry().topic(topic.getTopic()).orElseThrow().partitions();
+            List<TopicState.PartitionState> partitions =
+                    node.registry().topic(topic.getTopic()).orElseThrow().partitions();
             boolean isCopied = LinkTable.isCopied(topic);
-            Map<GroupName, StoredLinkedTopic> led = isCopied ? copied.computeIfAbsent(topic.getLink(), first -> new LinkedHashMap<>()) : promoted;
-            for (int number = 0; number < (isCopied ? partitions.size() : topic.getEndOffsetsCount()); number++, count++) {
+            Map<GroupName, StoredLinkedTopic> led =
+                    isCopied ? copied.computeIfAbsent(topic.getLink(), first -> new LinkedHashMap<>()) : promoted;
+            for (int number = 0;
+                    number < (isCopied ? partitions.size() : topic.getEndOffsetsCount());
+                    number++, count++) {
                 GroupName name = new GroupName(partitions.get(number).groupId(), topic.getTopic(), number);
                 if (node.locator().leaderOf(name).equals(Optional.of(node.self()))) {
                     led.put(name, topic);
@@ -169,7 +177,11 @@ public final class LinkService implements NodeService {
 
     private void followLinks() {
         Map<String, StoredLink> links = new TreeMap<>();
-        node.registry().links().all().forEach(link -> links.put(link.getName(), link.toBuilder().clearFinishedTopics().build()));
+        node.registry()
+                .links()
+                .all()
+                .forEach(link -> links.put(
+                        link.getName(), link.toBuilder().clearFinishedTopics().build()));
         for (Running each : List.copyOf(running.values())) {
             if (isStopped || !each.link.equals(links.get(each.link.getName()))) {
                 running.remove(each.link.getName());
@@ -193,14 +205,17 @@ public final class LinkService implements NodeService {
             return new Running(link, source, new LinkCopier(node, link, source, room));
         });
         if (term > 0 && each.leader.isEmpty()) {
-            LinkLeader leader = new LinkLeader(node, link, each.source, coordinators, () -> new CopiedOffsets.Stamp(term, ++stamps));
+            LinkLeader leader = new LinkLeader(
+                    node, link, each.source, coordinators, () -> new CopiedOffsets.Stamp(term, ++stamps));
             each.leader = Optional.of(leader);
             leader.start();
         }
     }
 
     private CopyReport report(String link) {
-        List<PartitionReport> reports = new ArrayList<>(releases.reports(topic -> node.registry().links().topic(topic)
+        List<PartitionReport> reports = new ArrayList<>(releases.reports(topic -> node.registry()
+                .links()
+                .topic(topic)
                 .filter(found -> found.getLink().equals(link) && found.getStage() == Stage.STAGE_PROMOTING)
                 .isPresent()));
         Optional.ofNullable(running.get(link)).ifPresent(each -> reports.addAll(each.copier.reports()));

@@ -1,28 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.source;
 
-import java.util.function.BiConsumer;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
 import io.quorate.node.links.source.SourceCalls.Cluster;
-import java.util.Collection;
-import java.util.function.Consumer;
 import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.EpochEnd;
 import io.quorate.node.links.source.SourceCalls.Fetched;
 import io.quorate.node.links.source.SourceCalls.Group;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.links.source.SourceCalls.Target;
+import io.quorate.node.links.source.SourceCalls.Topic;
 import io.quorate.node.seam.GuardedLoop;
-import java.util.stream.IntStream;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.quorate.node.links.source.SourceCalls.Partition;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
 import java.util.Set;
-import java.util.stream.Stream;
-import io.quorate.node.links.source.SourceCalls.Target;
-import io.quorate.node.links.source.SourceCalls.Topic;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The {@link SourceCalls} of one link, whose answers come on the event loop. Event loop only. */
 public final class Source {
@@ -38,8 +38,8 @@ public final class Source {
 
     /** @param clusterId the source must have this id; empty for any */
     public void describe(String clusterId, Optional<Set<String>> topics, Consumer<Result<Cluster>> answer) {
-        Consumer<Result<Cluster>> checked = onLoop(result -> answer.accept(result.flatMap(cluster ->
-                clusterId.isEmpty() || clusterId.equals(cluster.id())
+        Consumer<Result<Cluster>> checked = onLoop(
+                result -> answer.accept(result.flatMap(cluster -> clusterId.isEmpty() || clusterId.equals(cluster.id())
                         ? new Result.Ok<>(cluster)
                         : new Result.Refused<>(Refusal.of(
                                 Reason.SOURCE_UNAVAILABLE,
@@ -104,7 +104,9 @@ public final class Source {
     public static Stream<Target> targetsOf(Topic topic) {
         return IntStream.range(0, topic.partitions().size())
                 .mapToObj(number -> new Target(
-                        new Partition(topic.name(), number), topic.id(), topic.partitions().get(number)))
+                        new Partition(topic.name(), number),
+                        topic.id(),
+                        topic.partitions().get(number)))
                 .filter(target -> target.leader().broker() >= 0);
     }
 

@@ -100,7 +100,8 @@ public interface SourceCalls extends AutoCloseable {
      *
      * @param waitMillis how long the broker may wait if it has no record
      */
-    void fetch(Map<Target, Long> offsets, int maxBytes, int waitMillis, Consumer<Map<Partition, Result<Fetched>>> answer);
+    void fetch(
+            Map<Target, Long> offsets, int maxBytes, int waitMillis, Consumer<Map<Partition, Result<Fetched>>> answer);
 
     /**
      * Answers with each consumer group that has an offset in one of these topics. It is refused unless the list is surely complete,

@@ -127,7 +127,9 @@ public final class DeadLetterSender implements NodeService {
     private Optional<Refusal> whyClosed(TopicState target) {
         String topic = target.name();
         return target.settings().get(TopicSetting.TAKES_DEAD_LETTERS)
-                ? node.registry().restores().whyNotServed(topic).or(() -> node.registry().links().whyNotWritable(topic))
+                ? node.registry().restores().whyNotServed(topic).or(() -> node.registry()
+                        .links()
+                        .whyNotWritable(topic))
                 : Optional.of(Refusal.of(
                         Reason.CHANGE_REFUSED,
                         "topic \"" + topic + "\" takes no dead letters; allow them with quorate topic alter "

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.hosting;
 
-import io.quorate.node.replication.link.LinkStep;
-import io.quorate.node.replication.link.LinkProgress;
 import io.quorate.node.api.ActiveProducer;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Breaks;
@@ -21,6 +19,8 @@ import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TransactionRef;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.link.LinkProgress;
+import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.replication.queue.DeadRecords;
 import io.quorate.node.replication.queue.Delivery;
 import io.quorate.node.replication.queue.LockRequest;

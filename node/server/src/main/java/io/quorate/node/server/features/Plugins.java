@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.server.features;
 
-import io.quorate.node.links.source.LinkSources;
-import io.quorate.node.links.rpc.LinksPlugin;
 import io.quorate.node.api.TransactionSettings;
 import io.quorate.node.archive.rpc.ArchivePlugin;
 import io.quorate.node.cluster.diagnosis.FeatureDiagnosis;
 import io.quorate.node.groups.coordinator.GroupSettings;
 import io.quorate.node.groups.rpc.GroupsPlugin;
+import io.quorate.node.links.rpc.LinksPlugin;
+import io.quorate.node.links.source.LinkSources;
 import io.quorate.node.protocol.plugin.Plugin;
 import io.quorate.node.queues.admin.QueueLimits;
 import io.quorate.node.queues.rpc.QueuesPlugin;
@@ -46,6 +46,6 @@ public final class Plugins {
                 new TransactionsPlugin(transactions),
                 new QueuesPlugin(queues),
                 new ArchivePlugin(),
- new LinksPlugin(LinkSources.NONE));
+                new LinksPlugin(LinkSources.NONE));
     }
 }

@@ -1,29 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import java.util.function.BiConsumer;
-import org.junit.jupiter.api.DisplayName;
-import java.util.stream.IntStream;
-import io.quorate.node.links.api.LinkApi;
-import io.quorate.v1.LinkDescription;
-import io.quorate.v1.LinkedTopic;
-import java.util.List;
-import java.util.stream.LongStream;
-import java.util.Map;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.quorate.raft.Prng;
-import io.quorate.v1.PromoteLinkRequest;
-import java.util.SortedMap;
-import org.junit.jupiter.api.Tag;
-import io.quorate.node.api.TopicPartition;
-import java.util.TreeMap;
-import io.quorate.node.virtual.VirtualCluster;
-import io.quorate.node.virtual.VirtualNode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.links.api.LinkApi;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.links.ModelSource.Kind;
+import io.quorate.raft.Prng;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkedTopic;
+import io.quorate.v1.PromoteLinkRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Draws what happens on both sides of a link. {@code -Dstories=200} tries more, and {@code -Dstories.first} others. */
 @Tag("tables")
@@ -101,7 +101,8 @@ class LinkStoriesTest {
                     log.trim(prng.nextInt((int) log.stable() + 1));
                 }
             }
-            case 9, 10 -> source.commit("group-" + prng.nextInt(2), topic, partition, prng.nextInt((int) log.stable() + 1));
+            case 9, 10 ->
+                source.commit("group-" + prng.nextInt(2), topic, partition, prng.nextInt((int) log.stable() + 1));
             case 11 -> source.topics.get("orders").grow(prng.nextInt(8) == 0 ? 1 : 0);
             default -> log.add(Kind.COMMITTED, "k" + prng.nextInt(5), "v" + values++);
         }
@@ -109,11 +110,14 @@ class LinkStoriesTest {
     }
 
     private void remember(String topic, int partition) {
-        everCommitted.computeIfAbsent(topic + "/" + partition, first -> new TreeMap<>()).putAll(linked.recordsAtSource(topic, partition));
+        everCommitted
+                .computeIfAbsent(topic + "/" + partition, first -> new TreeMap<>())
+                .putAll(linked.recordsAtSource(topic, partition));
     }
 
     private void forEachPartition(BiConsumer<String, Integer> check) {
-        source.topics.forEach((name, topic) -> IntStream.range(0, topic.logs.size()).forEach(partition -> check.accept(name, partition)));
+        source.topics.forEach((name, topic) ->
+                IntStream.range(0, topic.logs.size()).forEach(partition -> check.accept(name, partition)));
     }
 
     private void checkCopiedUntil(LinkDescription link) {
@@ -127,7 +131,8 @@ class LinkStoriesTest {
                 if (partition < topic.getPartitionsCount()) {
                     checkCopy(topic.getName(), partition, link.getCopiedUntilMs());
                 } else {
-                    assertTrue(logs.get(partition).entries.stream().allMatch(entry -> entry.millis >= link.getCopiedUntilMs()));
+                    assertTrue(logs.get(partition).entries.stream()
+                            .allMatch(entry -> entry.millis >= link.getCopiedUntilMs()));
                 }
             }
         }
@@ -137,7 +142,8 @@ class LinkStoriesTest {
     private void checkCopy(String topic, int partition, long untilMillis) {
         SortedMap<Long, String> copy = linked.records(topic, partition);
         Map<Long, String> committed = everCommitted.getOrDefault(topic + "/" + partition, Map.of());
-        copy.forEach((offset, value) -> assertEquals(committed.get(offset), value, topic + "/" + partition + " at " + offset));
+        copy.forEach((offset, value) ->
+                assertEquals(committed.get(offset), value, topic + "/" + partition + " at " + offset));
         for (ModelSource.Entry entry : source.log(topic, partition).entries) {
             boolean counts = entry.kind == Kind.COMMITTED || entry.kind == Kind.OPEN;
             assertTrue(
@@ -155,7 +161,12 @@ class LinkStoriesTest {
         });
         VirtualNode victim = cluster.metadataLeader();
         VirtualCluster.valueOf(victim.api().service(LinkApi.class))
-                .promote(PromoteLinkRequest.newBuilder().setLink(LinkedCluster.LINK).setAcceptDifferences(true).build(), lost -> {});
+                .promote(
+                        PromoteLinkRequest.newBuilder()
+                                .setLink(LinkedCluster.LINK)
+                                .setAcceptDifferences(true)
+                                .build(),
+                        lost -> {});
         cluster.run(prng.nextInt(2_000));
         victim.crash();
         victim.start();

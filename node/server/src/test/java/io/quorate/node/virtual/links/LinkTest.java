@@ -1,40 +1,40 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import org.junit.jupiter.api.Named;
-import org.junit.jupiter.params.provider.Arguments;
-import java.util.function.Consumer;
-import io.quorate.v1.CreateLinkResponse;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.api.DisplayName;
-import java.util.stream.IntStream;
-import io.quorate.v1.LinkDescription;
-import io.quorate.v1.LinkSelection;
-import io.quorate.v1.LinkedTopic;
-import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.params.provider.MethodSource;
-import java.util.OptionalLong;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.quorate.v1.PromoteLinkResponse;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Refusal;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import io.quorate.node.api.TopicPartition;
-import io.quorate.node.api.TopicSetting;
-import io.quorate.node.api.TopicSettings;
-import io.quorate.node.virtual.VirtualCluster;
-import io.quorate.node.virtual.VirtualGroup;
-import io.quorate.node.virtual.VirtualNode;
 import static io.quorate.node.virtual.VirtualCluster.plain;
 import static io.quorate.node.virtual.links.LinkedCluster.stateOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualGroup;
+import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.links.ModelSource.Kind;
+import io.quorate.v1.CreateLinkResponse;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkSelection;
+import io.quorate.v1.LinkedTopic;
 import io.quorate.v1.LinkedTopic.State;
+import io.quorate.v1.PromoteLinkResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 @DisplayName("A link")
 class LinkTest {
@@ -82,7 +82,9 @@ class LinkTest {
         linked.follow();
 
         assertEquals(Reason.TOPIC_LINKED, refusalOfWriter().reason());
-        assertEquals(Reason.CHANGE_REFUSED, cluster.alter("orders", TopicSettings.Change.NONE, 2).refusal().reason());
+        assertEquals(
+                Reason.CHANGE_REFUSED,
+                cluster.alter("orders", TopicSettings.Change.NONE, 2).refusal().reason());
     }
 
     @Test
@@ -98,7 +100,11 @@ class LinkTest {
         orders.trim(1);
         linked.awaitCopied();
 
-        assertEquals(List.of("orders", "table"), linked.describe().getTopicsList().stream().map(LinkedTopic::getName).toList());
+        assertEquals(
+                List.of("orders", "table"),
+                linked.describe().getTopicsList().stream()
+                        .map(LinkedTopic::getName)
+                        .toList());
         linked.assertEqual("orders", 0);
         linked.assertEqual("orders", 1);
         assertTrue(linked.settingsOf("table").isCompacted());
@@ -150,7 +156,10 @@ class LinkTest {
         assertTrue(linked.create(request -> request).value().getCreated());
         assertEquals(
                 Reason.LINK_EXISTS,
-                linked.create(request -> request.setSelection(LinkSelection.newBuilder().addPrefixes("o"))).refusal().reason());
+                linked.create(request ->
+                                request.setSelection(LinkSelection.newBuilder().addPrefixes("o")))
+                        .refusal()
+                        .reason());
     }
 
     // ---- copied until
@@ -220,15 +229,30 @@ class LinkTest {
 
     private static Stream<Arguments> changedHistories() {
         return Stream.of(
-                history("an unclean election, and as many new records", "has lost copied records from offset 1", source -> {
-                    source.log("orders", 0).electUncleanly(1);
-                    source.log("orders", 0).append("x", "c", "d");
-                    source.log("orders", 0).trim(3);
-                }),
-                history("an unclean election, and no new record", "has lost copied records from offset 1", source -> source.log("orders", 0).electUncleanly(1)),
-                history("a topic of the same name", "created it again", source -> source.create("orders", 1).logs.get(0).append("w", "x", "y", "z")),
-                history("a cluster with the same ids and other records", "another record at offset 2", source -> rebuild(source, "w", "x", "y", "z")),
-                history("a cluster with the same ids and fewer records", "has lost copied records", source -> rebuild(source, "w")),
+                history(
+                        "an unclean election, and as many new records",
+                        "has lost copied records from offset 1",
+                        source -> {
+                            source.log("orders", 0).electUncleanly(1);
+                            source.log("orders", 0).append("x", "c", "d");
+                            source.log("orders", 0).trim(3);
+                        }),
+                history(
+                        "an unclean election, and no new record",
+                        "has lost copied records from offset 1",
+                        source -> source.log("orders", 0).electUncleanly(1)),
+                history(
+                        "a topic of the same name",
+                        "created it again",
+                        source -> source.create("orders", 1).logs.get(0).append("w", "x", "y", "z")),
+                history(
+                        "a cluster with the same ids and other records",
+                        "another record at offset 2",
+                        source -> rebuild(source, "w", "x", "y", "z")),
+                history(
+                        "a cluster with the same ids and fewer records",
+                        "has lost copied records",
+                        source -> rebuild(source, "w")),
                 history("a deleted topic", "does not have it any more", source -> source.topics.remove("orders")),
                 history("a damaged batch", "CORRUPT_BATCH", source -> {
                     source.log("orders", 0).damagedOffset = 3;
@@ -313,9 +337,13 @@ class LinkTest {
 
     @ParameterizedTest(name = "away for {0} s: {1}")
     @CsvSource({"10,false", "25,true"})
-    @DisplayName("doubts a compacted topic only if it has lagged for longer than the source keeps tombstones, also with a new leader:")
+    @DisplayName(
+            "doubts a compacted topic only if it has lagged for longer than the source keeps tombstones, also with a new leader:")
     void missedTombstones(int awaySeconds, boolean isDoubted) {
-        source.topics.get("orders").settings.putAll(Map.of("cleanup.policy", "compact", "delete.retention.ms", "20000"));
+        source.topics
+                .get("orders")
+                .settings
+                .putAll(Map.of("cleanup.policy", "compact", "delete.retention.ms", "20000"));
         linked.follow();
         cluster.run(30_000);
 
@@ -359,7 +387,8 @@ class LinkTest {
     void dryRun() {
         linked.follow();
 
-        PromoteLinkResponse state = linked.tryPromotion(request -> request.setDryRun(true)).value();
+        PromoteLinkResponse state =
+                linked.tryPromotion(request -> request.setDryRun(true)).value();
 
         assertEquals(List.of(), state.getObstaclesList());
         assertEquals(Reason.TOPIC_LINKED, refusalOfWriter().reason());
@@ -432,7 +461,10 @@ class LinkTest {
         source.commit("statistics", "clicks", 0, 0).hasMembers = true;
         linked.follow();
         assertHas(
-                linked.tryPromotion(request -> request.addTopics("orders")).value().getObstaclesList().toString(),
+                linked.tryPromotion(request -> request.addTopics("orders"))
+                        .value()
+                        .getObstaclesList()
+                        .toString(),
                 "group \"billing\" also reads [refunds]");
 
         linked.promote(request -> request.addTopics("orders").addTopics("refunds"));
@@ -444,7 +476,8 @@ class LinkTest {
     }
 
     @Test
-    @DisplayName("leaves a promoted topic to its owner, who may change or delete it, and names later records of the source")
+    @DisplayName(
+            "leaves a promoted topic to its owner, who may change or delete it, and names later records of the source")
     void afterPromotion() {
         source.create("clicks", 1);
         linked.follow();
@@ -452,7 +485,8 @@ class LinkTest {
 
         orders.append("too late");
         linked.awaitTrouble("orders/0: the source has got records after the promotion");
-        cluster.alter("orders", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_MS, 5_000L), 2).value();
+        cluster.alter("orders", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_MS, 5_000L), 2)
+                .value();
         cluster.run(35_000);
         assertEquals(5_000, linked.settingsOf("orders").get(TopicSetting.RETENTION_MS));
         cluster.delete("orders").value();

@@ -1,49 +1,50 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
-import io.quorate.v1.CreateLinkRequest;
-import io.quorate.v1.CreateLinkResponse;
-import io.quorate.v1.DeleteLinkRequest;
-import io.quorate.node.groups.api.GroupOffsets;
-import io.quorate.wire.InvalidBatchException;
-import io.quorate.node.links.api.LinkApi;
-import io.quorate.v1.LinkDescription;
-import io.quorate.v1.LinkSelection;
-import io.quorate.v1.LinkedTopic;
-import java.util.List;
-import java.util.Map;
-import java.util.OptionalLong;
-import io.quorate.node.server.features.Plugins;
-import java.util.function.Predicate;
-import io.quorate.raft.Prng;
-import io.quorate.v1.PromoteLinkRequest;
-import io.quorate.v1.PromoteLinkResponse;
-import io.quorate.node.api.ReadConsistency;
-import io.quorate.node.api.ReadSpec;
-import io.quorate.wire.RecordCursor;
-import io.quorate.node.api.Result;
-import java.util.SortedMap;
-import io.quorate.node.api.StoredBatch;
-import io.quorate.node.api.TopicPartition;
-import io.quorate.node.api.TopicSettings;
-import java.util.TreeMap;
-import java.util.function.UnaryOperator;
-import io.quorate.node.virtual.VirtualCluster;
-import io.quorate.node.virtual.VirtualGroup;
-import io.quorate.node.virtual.VirtualNode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.groups.api.GroupOffsets;
+import io.quorate.node.links.api.LinkApi;
+import io.quorate.node.server.features.Plugins;
+import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
+import io.quorate.node.virtual.VirtualGroup;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.raft.Prng;
+import io.quorate.v1.CreateLinkRequest;
+import io.quorate.v1.CreateLinkResponse;
+import io.quorate.v1.DeleteLinkRequest;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkSelection;
+import io.quorate.v1.LinkedTopic;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.wire.InvalidBatchException;
+import io.quorate.wire.RecordCursor;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /** Three nodes in virtual time, whose link "old" copies a {@link ModelSource}. */
 final class LinkedCluster {
     static final String LINK = "old";
-    static final LinkSelection ALL = LinkSelection.newBuilder().setAllTopics(true).build();
+    static final LinkSelection ALL =
+            LinkSelection.newBuilder().setAllTopics(true).build();
 
     /** Longer than the time between two looks for new topics and settings. */
     private static final long PATIENCE_MILLIS = 60_000;
@@ -74,7 +75,9 @@ final class LinkedCluster {
     }
 
     Answer<CreateLinkResponse> create(UnaryOperator<CreateLinkRequest.Builder> options) {
-        CreateLinkRequest request = options.apply(CreateLinkRequest.newBuilder().setLink(LINK).setSelection(ALL)).build();
+        CreateLinkRequest request = options.apply(
+                        CreateLinkRequest.newBuilder().setLink(LINK).setSelection(ALL))
+                .build();
         return ask((links, answer) -> links.create(request, answer));
     }
 
@@ -85,7 +88,8 @@ final class LinkedCluster {
     }
 
     LinkDescription describe() {
-        return this.<LinkDescription>ask((links, answer) -> links.describe(LINK, answer)).value();
+        return this.<LinkDescription>ask((links, answer) -> links.describe(LINK, answer))
+                .value();
     }
 
     LinkDescription await(String what, Predicate<LinkDescription> condition) {
@@ -102,11 +106,13 @@ final class LinkedCluster {
     /** Waits until the link says that it has all which the source has now. */
     void awaitCopied() {
         long nowMillis = cluster.currentTimeMillis();
-        await("the copy", link -> link.getCopiedUntilMs() > nowMillis
-                && source.topics.keySet().stream()
-                        .filter(topic -> !topic.startsWith("__"))
-                        .allMatch(topic -> stateOf(link, topic) == LinkedTopic.State.STATE_FOLLOWING
-                                || stateOf(link, topic) == LinkedTopic.State.STATE_PROMOTED));
+        await(
+                "the copy",
+                link -> link.getCopiedUntilMs() > nowMillis
+                        && source.topics.keySet().stream()
+                                .filter(topic -> !topic.startsWith("__"))
+                                .allMatch(topic -> stateOf(link, topic) == LinkedTopic.State.STATE_FOLLOWING
+                                        || stateOf(link, topic) == LinkedTopic.State.STATE_PROMOTED));
     }
 
     LinkDescription awaitTrouble(String text) {
@@ -122,7 +128,8 @@ final class LinkedCluster {
     }
 
     Answer<PromoteLinkResponse> tryPromotion(UnaryOperator<PromoteLinkRequest.Builder> options) {
-        PromoteLinkRequest request = options.apply(PromoteLinkRequest.newBuilder().setLink(LINK)).build();
+        PromoteLinkRequest request =
+                options.apply(PromoteLinkRequest.newBuilder().setLink(LINK)).build();
         return ask((links, answer) -> links.promote(request, answer));
     }
 
@@ -134,20 +141,24 @@ final class LinkedCluster {
     /** Repeats the request until it is done, as the command does. */
     void promote(UnaryOperator<PromoteLinkRequest.Builder> options) {
         long untilMillis = cluster.nowMillis() + PATIENCE_MILLIS;
-        for (PromoteLinkResponse state = tryPromotion(options).value(); !state.getDone(); state = tryPromotion(options).value()) {
+        for (PromoteLinkResponse state = tryPromotion(options).value();
+                !state.getDone();
+                state = tryPromotion(options).value()) {
             assertTrue(cluster.nowMillis() < untilMillis, state.toString());
             cluster.run(200);
         }
     }
 
     Answer<Boolean> delete() {
-        return ask((links, answer) -> links.delete(DeleteLinkRequest.newBuilder().setLink(LINK).build(), answer));
+        return ask((links, answer) ->
+                links.delete(DeleteLinkRequest.newBuilder().setLink(LINK).build(), answer));
     }
 
     /** The values of a partition here, by offset. */
     SortedMap<Long, String> records(String topic, int partition) {
         TopicPartition name = new TopicPartition(topic, partition);
-        ReadSpec all = new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LEADER);
+        ReadSpec all =
+                new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LEADER);
         VirtualCluster.Collected read = cluster.read(cluster.leader(name), name, all);
         for (int attempt = 0; read.refusal != null && attempt < 50; attempt++) {
             cluster.run(100);
@@ -179,11 +190,15 @@ final class LinkedCluster {
 
     /** The offsets of a group here, by partition, as an operator sees them; none if there is no such group. */
     Map<String, Long> offsets(String group) {
-        Answer<GroupOffsets> answer = new VirtualGroup(cluster, group).ask((groups, done) -> groups.offsets(group, List.of(), false, done));
+        Answer<GroupOffsets> answer =
+                new VirtualGroup(cluster, group).ask((groups, done) -> groups.offsets(group, List.of(), false, done));
         Map<String, Long> offsets = new TreeMap<>();
         if (!answer.isRefused()) {
             answer.value().partitions().forEach(position -> position.committed()
-                    .ifPresent(stored -> offsets.put(position.partition().topic() + "/" + position.partition().partition(), stored.offset())));
+                    .ifPresent(stored -> offsets.put(
+                            position.partition().topic() + "/"
+                                    + position.partition().partition(),
+                            stored.offset())));
         }
         return offsets;
     }

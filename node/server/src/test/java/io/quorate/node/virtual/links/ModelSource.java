@@ -1,38 +1,38 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import java.util.ArrayList;
-import io.quorate.wire.BatchCompressor;
-import java.util.function.BiFunction;
-import java.util.Collection;
-import java.util.stream.Collectors;
-import java.util.function.Consumer;
-import io.quorate.node.seam.EventLoop;
-import java.util.stream.IntStream;
-import io.quorate.node.links.source.LinkSources;
-import io.quorate.node.replication.link.LinkStep;
-import java.util.List;
-import java.util.function.LongSupplier;
-import java.util.Map;
-import java.util.Optional;
-import io.quorate.raft.log.Payload;
-import io.quorate.raft.Prng;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.wire.RecordBatchBuilder;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
-import java.util.Set;
-import io.quorate.node.links.source.SourceCalls;
-import io.quorate.node.api.StoredBatch;
-import java.util.stream.Stream;
-import java.util.function.Supplier;
-import java.util.concurrent.TimeUnit;
-import java.util.TreeMap;
-import io.quorate.node.virtual.VirtualNode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.links.source.LinkSources;
+import io.quorate.node.links.source.SourceCalls;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Position;
+import io.quorate.node.replication.link.LinkStep;
+import io.quorate.node.seam.EventLoop;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.raft.Prng;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.RecordBatchBuilder;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A Kafka cluster with two brokers, as a link sees it: markers, a cleaner, leader epochs and unclean elections. */
 final class ModelSource {
@@ -125,7 +125,8 @@ final class ModelSource {
         void clean() {
             Map<String, Long> latest = new TreeMap<>();
             committed().forEach(entry -> latest.put(entry.key, entry.offset));
-            entries.removeIf(entry -> entry.kind == Kind.COMMITTED && entry.offset < latest.getOrDefault(entry.key, 0L));
+            entries.removeIf(
+                    entry -> entry.kind == Kind.COMMITTED && entry.offset < latest.getOrDefault(entry.key, 0L));
         }
 
         List<Entry> committed() {
@@ -220,9 +221,11 @@ final class ModelSource {
             answer(0, () -> isDown ? refused(Reason.SOURCE_UNAVAILABLE) : new Result.Ok<>(work.get()), answer);
         }
 
-        private <T> Map<Partition, Result<T>> atLeaders(Collection<Target> targets, BiFunction<Target, Log, Result<T>> work) {
+        private <T> Map<Partition, Result<T>> atLeaders(
+                Collection<Target> targets, BiFunction<Target, Log, Result<T>> work) {
             Map<Partition, Result<T>> answers = new TreeMap<>();
-            targets.forEach(target -> answers.put(target.partition(), logOf(target).flatMap(log -> work.apply(target, log))));
+            targets.forEach(
+                    target -> answers.put(target.partition(), logOf(target).flatMap(log -> work.apply(target, log))));
             return answers;
         }
 
@@ -235,7 +238,9 @@ final class ModelSource {
                 return refused(Reason.UNKNOWN_TOPIC);
             }
             Log log = topic.logs.get(target.partition().number());
-            return log.hasLeader && log.epoch() == target.leader().epoch() && lostConnections == target.leader().lostConnections()
+            return log.hasLeader
+                            && log.epoch() == target.leader().epoch()
+                            && lostConnections == target.leader().lostConnections()
                     ? new Result.Ok<>(log)
                     : refused(Reason.NOT_LEADER);
         }
@@ -245,7 +250,8 @@ final class ModelSource {
             answerIfUp(
                     () -> {
                         Map<String, Topic> found = new TreeMap<>();
-                        topics.forEach((name, topic) -> found.put(name, new Topic(name, topic.id, name.startsWith("__"), leadersOf(topic))));
+                        topics.forEach((name, topic) ->
+                                found.put(name, new Topic(name, topic.id, name.startsWith("__"), leadersOf(topic))));
                         names.ifPresent(found.keySet()::retainAll);
                         return new Cluster(clusterId, found);
                     },
@@ -254,7 +260,10 @@ final class ModelSource {
 
         private List<Leader> leadersOf(ModelTopic topic) {
             return topic.logs.stream()
-                    .map(log -> new Leader(log.hasLeader ? (topic.logs.indexOf(log) + log.epoch()) % 2 : -1, log.epoch(), lostConnections))
+                    .map(log -> new Leader(
+                            log.hasLeader ? (topic.logs.indexOf(log) + log.epoch()) % 2 : -1,
+                            log.epoch(),
+                            lostConnections))
                     .toList();
         }
 
@@ -286,15 +295,22 @@ final class ModelSource {
                         return new Result.Ok<>(
                                 epoch > log.epoch()
                                         ? new EpochEnd(-1, -1)
-                                        : new EpochEnd(log.epochStarts.floorKey(epoch), later == null ? log.next : later.getValue()));
+                                        : new EpochEnd(
+                                                log.epochStarts.floorKey(epoch),
+                                                later == null ? log.next : later.getValue()));
                     }),
                     answer);
         }
 
         @Override
-        public void fetch(Map<Target, Long> offsets, int maxBytes, int waitMillis, Consumer<Map<Partition, Result<Fetched>>> answer) {
+        public void fetch(
+                Map<Target, Long> offsets,
+                int maxBytes,
+                int waitMillis,
+                Consumer<Map<Partition, Result<Fetched>>> answer) {
             boolean waits = offsets.entrySet().stream()
-                    .allMatch(each -> logOf(each.getKey()) instanceof Result.Ok<Log> log && log.value().stable() == each.getValue());
+                    .allMatch(each -> logOf(each.getKey()) instanceof Result.Ok<Log> log
+                            && log.value().stable() == each.getValue());
             answer(
                     waits ? waitMillis : 0,
                     () -> {
@@ -315,10 +331,14 @@ final class ModelSource {
             long stable = log.stable();
             for (Entry entry : log.entries) {
                 if (entry.offset == log.damagedOffset && entry.offset >= offset) {
-                    return pieces.isEmpty() ? refused(Reason.CORRUPT_BATCH) : new Result.Ok<>(new Fetched(endsOf(log), pieces));
+                    return pieces.isEmpty()
+                            ? refused(Reason.CORRUPT_BATCH)
+                            : new Result.Ok<>(new Fetched(endsOf(log), pieces));
                 }
                 if (entry.offset >= offset && entry.offset < stable && leftBytes[0] > 0) {
-                    Optional<StoredBatch> batch = Optional.of(entry).filter(any -> entry.kind == Kind.COMMITTED).map(this::batchOf);
+                    Optional<StoredBatch> batch = Optional.of(entry)
+                            .filter(any -> entry.kind == Kind.COMMITTED)
+                            .map(this::batchOf);
                     leftBytes[0] -= batch.map(found -> found.payload().size()).orElse(0);
                     pieces.add(new LinkStep.Piece(entry.epoch, entry.offset + 1, batch));
                 }
