@@ -109,7 +109,7 @@ final class PromoteVerb extends ClientVerb {
                                 ? List.of("the promotion is decided, and not all partitions take appends yet")
                                 : status.obstacles());
             } catch (QuorateException e) {
-                if (!e.isRetriable()) {
+                if (!e.isRetriable() && !e.reason().equals("SOURCE_UNAVAILABLE")) {
                     throw e;
                 }
                 if (isOver(startNanos)) {

@@ -306,9 +306,7 @@ final class Verification {
                 excuses.add("it has members");
             } else if (!subject.settled) {
                 excuses.add("the copy of a topic is not at its end");
-            } else if (subject.promoted
-                    && partition.number() < subject.ends.size()
-                    && copied > subject.ends.get(partition.number())) {
+            } else if (subject.promoted && copied > original) {
                 excuses.add("it has read on here since the promotion");
             } else {
                 found.put(new GroupOffset(group, partition), new Mismatch(original, copied));

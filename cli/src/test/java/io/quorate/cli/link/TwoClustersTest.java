@@ -201,7 +201,7 @@ class TwoClustersTest {
                 verify("moving", LinkInfo.State.FOLLOWING, 0, () -> commit(here, "mover", "moving", 1)));
 
         append(here, "moving", record("new"));
-        commit(here, "mover", "moving", 3);
+        commit(here, "mover", "moving", 2);
         assertEquals(
                 List.of("note: the offsets of group mover differ, but it has read on here since the promotion", equal),
                 verify("moving", LinkInfo.State.PROMOTED, 2, () -> {}));

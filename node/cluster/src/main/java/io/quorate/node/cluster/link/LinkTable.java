@@ -8,12 +8,17 @@ import io.quorate.internal.v1.StoredLinkedTopic.Stage;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.UnreadableLogException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 
 /**
  * The part of the registry that has the links, and the topics that they have created.
@@ -89,12 +94,23 @@ public final class LinkTable {
                         .retryAfter(RETRY_MILLIS));
     }
 
+    /** Tiering is this cluster's own. Any other setting is the source's, and may remove records that the source keeps. */
+    public static boolean differOnlyInTiering(TopicSettings before, TopicSettings after) {
+        return TopicSetting.all().values().stream()
+                .filter(setting ->
+                        !setting.name().startsWith("remote.") && !setting.name().startsWith("local."))
+                .allMatch(setting -> Objects.equals(before.get(setting), after.get(setting)));
+    }
+
     /** Returns why nothing has changed; empty if the command is applied. */
     public Optional<Refusal> apply(ChangeLinksCommand command) {
         return switch (command.getChangeCase()) {
             case CREATE -> create(command.getCreate());
             case DELETE -> delete(command.getDelete());
-            case ADVANCE -> advance(command.getAdvance().getTopicsList());
+            case ADVANCE ->
+                advance(
+                        command.getAdvance().getTopicsList(),
+                        command.getAdvance().getPromotedLink());
             case CHANGE_NOT_SET ->
                 throw new UnreadableLogException(
                         "a change of links that this release does not know; a newer one wrote it");
@@ -104,7 +120,7 @@ public final class LinkTable {
     /** Empty if the link can be created, or exists with the same source and options. */
     public Optional<Refusal> whyNotCreated(StoredLink link) {
         StoredLink known = links.get(link.getName());
-        if (known != null && !known.toBuilder().clearFinishedTopics().build().equals(link)) {
+        if (known != null && !asCreated(known).equals(link)) {
             return Optional.of(Refusal.of(
                             Reason.LINK_EXISTS,
                             "link \"" + link.getName() + "\" exists with another source, other topics or another rate")
@@ -115,6 +131,11 @@ public final class LinkTable {
                         Reason.LIMIT_REACHED,
                         "the cluster has " + MAX_LINKS + " links, which is the limit; delete a finished one"))
                 : Optional.empty();
+    }
+
+    /** The link without its progress. */
+    public static StoredLink asCreated(StoredLink link) {
+        return link.toBuilder().clearFinishedTopics().clearPromoted().build();
     }
 
     private Optional<Refusal> create(StoredLink link) {
@@ -145,7 +166,17 @@ public final class LinkTable {
         return Optional.empty();
     }
 
-    private Optional<Refusal> advance(List<StoredLinkedTopic> wanted) {
+    /** @param promotedLink empty unless a link is promoted as a whole */
+    private Optional<Refusal> advance(List<StoredLinkedTopic> wanted, String promotedLink) {
+        Set<String> promoted = wanted.stream()
+                .filter(next -> !isCopied(next))
+                .map(StoredLinkedTopic::getTopic)
+                .collect(Collectors.toSet());
+        for (StoredLinkedTopic known : topicsOf(promotedLink)) {
+            if (isCopied(known) && !promoted.contains(known.getTopic())) {
+                return refused("the link has got topic \"" + known.getTopic() + "\" meanwhile");
+            }
+        }
         for (StoredLinkedTopic next : wanted) {
             StoredLinkedTopic known = topics.get(next.getTopic());
             if (known == null || known.getGroupId() != next.getGroupId()) {
@@ -158,6 +189,8 @@ public final class LinkTable {
             }
         }
         wanted.forEach(next -> topics.merge(next.getTopic(), next, LinkTable::later));
+        links.computeIfPresent(
+                promotedLink, (name, link) -> link.toBuilder().setPromoted(true).build());
         return Optional.empty();
     }
 
@@ -174,7 +207,9 @@ public final class LinkTable {
     /** Empty if the link may create this topic. */
     public Optional<Refusal> whyNotAttached(StoredLinkedTopic topic) {
         StoredLink link = links.get(topic.getLink());
-        return link == null || link.getFinishedTopicsList().contains(topic.getTopic())
+        return link == null
+                        || link.getPromoted()
+                        || link.getFinishedTopicsList().contains(topic.getTopic())
                 ? refused("link \"" + topic.getLink() + "\" does not copy topic \"" + topic.getTopic() + "\" any more")
                 : Optional.empty();
     }

@@ -98,7 +98,7 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                 .orElseGet(Outcome.LinksChanged::new);
     }
 
-    /** @param isByLink only its link adds partitions to a topic that is copied */
+    /** @param isByLink only its link changes the partitions and the settings of a topic that is copied */
     Outcome alter(Change.AlterTopic alter, boolean isByLink) {
         TopicState topic = registry.topics().get(alter.topic());
         if (topic == null) {
@@ -118,9 +118,11 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                         ? Optional.empty()
                         : registry.restores()
                                 .whyNotServed(topic.name())
-                                .or(() -> isByLink
-                                        ? Optional.empty()
-                                        : registry.links().whyNotWritable(topic.name()))
+                                .map(why -> Refusal.of(Reason.CHANGE_REFUSED, why.message())))
+                .or(() -> isByLink || (added.isEmpty() && LinkTable.differOnlyInTiering(topic.settings(), after))
+                        ? Optional.empty()
+                        : registry.links()
+                                .whyNotWritable(topic.name())
                                 .map(why -> Refusal.of(Reason.CHANGE_REFUSED, why.message())))
                 .or(() -> limits.tooManyPartitions(count, added.size()))
                 .or(() -> registry.queues().whyNotAdded(topic.name(), added.size()))

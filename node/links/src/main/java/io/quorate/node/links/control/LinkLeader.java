@@ -202,16 +202,25 @@ public final class LinkLeader {
         Copies.ask(node, created.getName(), noting(copies -> status.onCopies(copies, copiedTopics()), then));
     }
 
+    boolean isPromoted() {
+        return link().getPromoted();
+    }
+
     void advance(List<StoredLinkedTopic> topics, Consumer<Result<Boolean>> then) {
+        advance(topics, false, then);
+    }
+
+    /** @param isWhole whether the link is promoted as a whole */
+    void advance(List<StoredLinkedTopic> topics, boolean isWhole, Consumer<Result<Boolean>> then) {
         if (isStopped) {
             return;
         }
-        if (topics.isEmpty()) {
+        if (topics.isEmpty() && !isWhole) {
             then.accept(new Result.Ok<>(true));
             return;
         }
         ChangeLinksCommand.Builder command = ChangeLinksCommand.newBuilder();
-        command.getAdvanceBuilder().addAllTopics(topics);
+        command.getAdvanceBuilder().addAllTopics(topics).setPromotedLink(isWhole ? created.getName() : "");
         node.metadata().changeLinks(command.build(), noting(result -> {}, then));
     }
 

@@ -41,7 +41,9 @@ final class LinkStatus {
 
     private long sampledMillis;
     private long sampledBehind;
-    private long remainingMillis;
+
+    /** How fast the lag falls; 0 if it does not. */
+    private double offsetsPerMilli;
 
     LinkStatus(NodeContext node) {
         this.node = node;
@@ -69,9 +71,7 @@ final class LinkStatus {
         long passedMillis = nowMillis - sampledMillis;
         if (passedMillis >= RATE_MILLIS && source.isPresent()) {
             long behind = behind(copied);
-            remainingMillis = sampledMillis > 0 && behind < sampledBehind
-                    ? (long) ((double) behind / (sampledBehind - behind) * passedMillis)
-                    : 0;
+            offsetsPerMilli = sampledMillis > 0 ? Math.max(0, sampledBehind - behind) / (double) passedMillis : 0;
             sampledMillis = nowMillis;
             sampledBehind = behind;
         }
@@ -141,7 +141,7 @@ final class LinkStatus {
                 .setMaxBytesPerSecond(link.getMaxBytesPerSecond())
                 .setCopiedUntilMs(untilMillis)
                 .setOffsetsBehind(behind)
-                .setRemainingMs(behind == 0 ? 0 : remainingMillis)
+                .setRemainingMs(offsetsPerMilli > 0 ? (long) (behind / offsetsPerMilli) : 0)
                 .setGroups(groups);
         topics.forEach(topic -> description.addTopics(describe(topic, troubles)));
         return description.addAllTroubles(troubles.toList()).build();
@@ -172,7 +172,7 @@ final class LinkStatus {
                 if (sourceEnd > topic.getEndOffsets(number)) {
                     troubles.add(
                             copy.partition(),
-                            "the source has got records after the promotion; move their producer, and send them again");
+                            "the source has got records after the promotion, which are not copied; find their producer, and move it");
                 }
             }
         }

@@ -49,7 +49,7 @@ final class Promotion {
 
     /** Answers without the source if the promotion is decided. */
     void start() {
-        if (!named().isEmpty() && open().isEmpty()) {
+        if (isDecided()) {
             respond();
             return;
         }
@@ -70,6 +70,11 @@ final class Promotion {
                             () -> leader.readSource(again -> again.orRefuse(
                                     answer, second -> leader.askCopies(copies -> decide(first, second, copies)))))));
         }));
+    }
+
+    /** The source may have a topic that the link lacks, even if all that it has are promoted. */
+    private boolean isDecided() {
+        return asked.isEmpty() ? leader.isPromoted() : !named().isEmpty() && open().isEmpty();
     }
 
     /** Empty if a name is unknown. */
@@ -112,7 +117,7 @@ final class Promotion {
         new GroupCopies(leader.coordinators()).copy(leader.nextStamp(), second, open, copies, troubles -> {
             troubles.forEach(obstacles::add);
             if (obstacles.isEmpty()) {
-                leader.advance(promoted, result -> result.orRefuse(answer, decided -> respond()));
+                leader.advance(promoted, asked.isEmpty(), result -> result.orRefuse(answer, decided -> respond()));
             } else {
                 respond();
             }
@@ -207,6 +212,7 @@ final class Promotion {
                 .addAllTopics(named.stream().map(StoredLinkedTopic::getTopic).toList())
                 .addAllObstacles(obstacles.toList())
                 .setDone(obstacles.isEmpty()
+                        && isDecided()
                         && named.stream().allMatch(topic -> topic.getStage() == Stage.STAGE_PROMOTED))
                 .build()));
     }

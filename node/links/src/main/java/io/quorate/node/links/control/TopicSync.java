@@ -108,17 +108,9 @@ record TopicSync(NodeContext node, Source source) {
         select(
                 link,
                 result -> result.orRefuse(answer, selected -> {
-                    List<StoredLinkedTopic> known = node.registry().links().topicsOf(link.getName());
-                    // Once all is promoted, the move is over. The source's later topics belong to nobody here.
-                    boolean isOver = !known.isEmpty() && known.stream().noneMatch(LinkTable::isCopied);
-                    changeEach(
-                            link,
-                            selected,
-                            isOver
-                                    ? List.<Topic>of().iterator()
-                                    : selected.topics().iterator(),
-                            new TreeMap<>(),
-                            answer);
+                    // The move is over, so the source's later topics belong to nobody here.
+                    List<Topic> topics = link.getPromoted() ? List.of() : selected.topics();
+                    changeEach(link, selected, topics.iterator(), new TreeMap<>(), answer);
                 }));
     }
 

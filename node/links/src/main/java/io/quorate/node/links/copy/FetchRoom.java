@@ -19,6 +19,7 @@ public final class FetchRoom {
     private final long limitBytes;
     private final Set<Runnable> waiting = new LinkedHashSet<>();
     private long takenBytes;
+    private Runnable lastServed = () -> {};
 
     public FetchRoom(long limitBytes) {
         this.limitBytes = limitBytes;
@@ -29,21 +30,25 @@ public final class FetchRoom {
     }
 
     /**
-     * One fetch gets room whatever its size is.
+     * The last fetch may exceed the limit. Otherwise small fetches could keep a large one waiting for ever.
      *
      * @param retry runs when room is returned, if the answer is false
      */
     boolean take(long bytes, Runnable retry) {
-        if (takenBytes > 0 && takenBytes + bytes > limitBytes) {
+        if (takenBytes >= limitBytes) {
             waiting.add(retry);
             return false;
         }
         takenBytes += bytes;
+        lastServed = retry;
         return true;
     }
 
     void giveBack(long bytes) {
         takenBytes -= bytes;
+        if (waiting.remove(lastServed)) {
+            waiting.add(lastServed);
+        }
         List<Runnable> woken = List.copyOf(waiting);
         waiting.clear();
         woken.forEach(Runnable::run);

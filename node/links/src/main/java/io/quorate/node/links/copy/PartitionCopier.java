@@ -23,6 +23,7 @@ import io.quorate.node.replication.link.LinkStep;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,9 @@ final class PartitionCopier {
 
     /** Only an operator, or another leader at the source, ends such a trouble. */
     private static final long LONG_PAUSE_MILLIS = 5_000;
+
+    /** A broker that has just started may give answers that look like a changed history. */
+    private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     enum Phase {
         NEW,
@@ -72,6 +76,7 @@ final class PartitionCopier {
 
     private String trouble = "";
     private boolean isHalted;
+    private OptionalLong stalledSinceNanos = OptionalLong.empty();
 
     /** @param onIdle runs whenever a step has ended */
     PartitionCopier(NodeContext node, GroupName name, StoredLinkedTopic topic, Source source, Runnable onIdle) {
@@ -218,9 +223,14 @@ final class PartitionCopier {
     private void compare(Fetched fetched, Runnable onFreed) {
         long offset = fetchOffset();
         if (fetched.pieces().isEmpty()) {
-            // A new leader of the source may not know yet how far its log is committed.
             onFreed.run();
-            onSourceRefusal(Refusal.of(Reason.NOT_LEADER, "the source does not serve offset " + offset + " yet"));
+            if (fetched.ends().stableOffset() > offset) {
+                // Other partitions have filled the fetch.
+                goTo(Phase.UNCOMPARED);
+            } else {
+                // A new leader of the source may not know yet how far its log is committed.
+                onSourceRefusal(Refusal.of(Reason.NOT_LEADER, "the source does not serve offset " + offset + " yet"));
+            }
             return;
         }
         Optional<StoredBatch> theirs = fetched.pieces().get(0).batch().filter(batch -> batch.baseOffset() == offset);
@@ -291,7 +301,7 @@ final class PartitionCopier {
     private void trim(long startOffset) {
         Runnable goOn = () -> {
             trouble = "";
-            isHalted = false;
+            endStall();
             goTo(isChecked ? Phase.READY : Phase.NEW);
         };
         if (startOffset > progress.startOffset()) {
@@ -329,16 +339,23 @@ final class PartitionCopier {
 
     private void onSourceRefusal(Refusal refusal) {
         isChecked = false;
-        isHalted = false;
+        endStall();
         trouble = refusal.message();
         pause(refusal.reason() == Reason.NOT_LEADER ? SHORT_PAUSE_MILLIS : PAUSE_MILLIS);
     }
 
     private void stall(String why) {
         isChecked = false;
-        isHalted = true;
+        long nowNanos = node.loop().clock().nanoTime();
+        stalledSinceNanos = OptionalLong.of(stalledSinceNanos.orElse(nowNanos));
+        isHalted = nowNanos - stalledSinceNanos.getAsLong() >= STALL_NANOS;
         trouble = why;
-        pause(LONG_PAUSE_MILLIS);
+        pause(isHalted ? LONG_PAUSE_MILLIS : PAUSE_MILLIS);
+    }
+
+    private void endStall() {
+        isHalted = false;
+        stalledSinceNanos = OptionalLong.empty();
     }
 
     private void haltAtLoss(long offset) {

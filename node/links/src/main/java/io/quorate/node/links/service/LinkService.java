@@ -177,11 +177,7 @@ public final class LinkService implements NodeService {
 
     private void followLinks() {
         Map<String, StoredLink> links = new TreeMap<>();
-        node.registry()
-                .links()
-                .all()
-                .forEach(link -> links.put(
-                        link.getName(), link.toBuilder().clearFinishedTopics().build()));
+        node.registry().links().all().forEach(link -> links.put(link.getName(), LinkTable.asCreated(link)));
         for (Running each : List.copyOf(running.values())) {
             if (isStopped || !each.link.equals(links.get(each.link.getName()))) {
                 running.remove(each.link.getName());

@@ -50,7 +50,7 @@ class LinkTest {
     }
 
     private Refusal refusalOfWriter() {
-        return VirtualCluster.refusalOf(cluster.leader(ORDERS).api().openAppend(ORDERS, OptionalLong.empty()));
+        return VirtualCluster.refusalOf(linked.leader(ORDERS).api().openAppend(ORDERS, OptionalLong.empty()));
     }
 
     private String warnings() {
@@ -76,7 +76,7 @@ class LinkTest {
     }
 
     @Test
-    @DisplayName("keeps its topics to itself: no client appends, trims or adds a partition")
+    @DisplayName("keeps its topics to itself: no client appends, adds a partition or changes a setting")
     void refusesClients() {
         orders.append("a");
         linked.follow();
@@ -85,6 +85,11 @@ class LinkTest {
         assertEquals(
                 Reason.CHANGE_REFUSED,
                 cluster.alter("orders", TopicSettings.Change.NONE, 2).refusal().reason());
+        assertEquals(
+                Reason.CHANGE_REFUSED,
+                cluster.alter("orders", TopicSettings.Change.NONE.with(TopicSetting.SEGMENT_MS, 5_000L), 0)
+                        .refusal()
+                        .reason());
     }
 
     @Test
@@ -280,14 +285,35 @@ class LinkTest {
 
         change.accept(source);
 
-        assertEquals(State.STATE_HALTED, stateOf(linked.awaitTrouble(trouble), "orders"));
-        cluster.leader(ORDERS).kill();
+        awaitHalt(trouble);
+        linked.leader(ORDERS).kill();
         cluster.run(3_000);
-        assertEquals(State.STATE_HALTED, stateOf(linked.awaitTrouble(trouble), "orders"));
+        awaitHalt(trouble);
         assertHas(linked.obstacles(), trouble);
         assertHas(warnings(), "has halted topics");
         linked.promote(request -> request.setAcceptDifferences(true));
         assertEquals(Map.of(0L, "a", 1L, "b", 2L, "c"), linked.records("orders", 0));
+    }
+
+    private void awaitHalt(String trouble) {
+        LinkDescription link = linked.await("the halt", now -> stateOf(now, "orders") == State.STATE_HALTED);
+        assertHas(link.getTroublesList().toString(), trouble);
+    }
+
+    @Test
+    @DisplayName("does not halt a topic that a broker lacks for a moment")
+    void brieflyMissing() {
+        orders.append("a");
+        linked.follow();
+
+        var missing = source.topics.remove("orders");
+        LinkDescription link = linked.awaitTrouble("does not have it any more");
+        source.topics.put("orders", missing);
+
+        assertEquals(State.STATE_FOLLOWING, stateOf(link, "orders"));
+        orders.append("b");
+        linked.awaitCopied();
+        linked.assertEqual("orders", 0);
     }
 
     @Test
@@ -449,6 +475,22 @@ class LinkTest {
         linked.promote(request -> request);
 
         linked.assertEqual("late", 0);
+    }
+
+    @Test
+    @DisplayName("takes new topics after each of its topics was promoted by name, and none after its own promotion")
+    void promotedAsWhole() {
+        linked.follow();
+        linked.promote(request -> request.addTopics("orders"));
+
+        source.create("late", 1).logs.get(0).append("a");
+        linked.promote(request -> request);
+        source.create("too-late", 1);
+        cluster.run(35_000);
+
+        linked.assertEqual("late", 0);
+        assertEquals(State.STATE_UNSPECIFIED, stateOf(linked.describe(), "too-late"));
+        assertEquals(List.of(), linked.describe().getTroublesList());
     }
 
     @Test

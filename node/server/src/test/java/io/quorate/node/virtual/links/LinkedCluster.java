@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Result;
@@ -32,12 +33,14 @@ import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordCursor;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** Three nodes in virtual time, whose link "old" copies a {@link ModelSource}. */
@@ -154,15 +157,28 @@ final class LinkedCluster {
                 links.delete(DeleteLinkRequest.newBuilder().setLink(LINK).build(), answer));
     }
 
+    /** A linked partition takes no appends, by which {@link VirtualCluster#leader} knows a leader. */
+    VirtualNode leader(TopicPartition partition) {
+        Supplier<Optional<VirtualNode>> leader = () -> cluster.running().stream()
+                .filter(node -> node.api().view().localGroups().stream()
+                        .anyMatch(group -> group.topic().equals(partition.topic())
+                                && group.partition() == partition.partition()
+                                && group.role() == ReplicaRole.LEADER
+                                && group.appliedIndex() == group.lastIndex()))
+                .findFirst();
+        cluster.await("a leader of " + partition, () -> leader.get().isPresent());
+        return leader.get().orElseThrow();
+    }
+
     /** The values of a partition here, by offset. */
     SortedMap<Long, String> records(String topic, int partition) {
         TopicPartition name = new TopicPartition(topic, partition);
         ReadSpec all =
                 new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LEADER);
-        VirtualCluster.Collected read = cluster.read(cluster.leader(name), name, all);
+        VirtualCluster.Collected read = cluster.read(leader(name), name, all);
         for (int attempt = 0; read.refusal != null && attempt < 50; attempt++) {
             cluster.run(100);
-            read = cluster.read(cluster.leader(name), name, all);
+            read = cluster.read(leader(name), name, all);
         }
         assertNull(read.refusal);
         SortedMap<Long, String> values = new TreeMap<>();
