@@ -55,6 +55,7 @@ class LinkStoriesTest {
         source.create("orders", 2);
         source.create("table", 1).settings.put("cleanup.policy", "compact");
         IntStream.range(0, 10).forEach(any -> changeSource());
+        source.isDown = false;
         linked.create(request -> request).value();
 
         for (int step = 0; step < STEPS; step++) {
