@@ -266,17 +266,23 @@ class KafkaSourceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
-    @DisplayName("see whether a group has members")
+    @DisplayName("see whether a group has members, and what they read before their first commit")
     void members(String protocol) throws Exception {
         create(protocol, 1, Map.of());
         try (KafkaConsumer<String, String> consumer =
-                consumer(Map.of("group.id", protocol, "group.protocol", protocol))) {
+                consumer(Map.of("group.id", protocol, "group.protocol", protocol, "enable.auto.commit", "false"))) {
             consumer.subscribe(List.of(protocol));
             Await.until(
                     "the member has its partition",
                     Await.HANG,
                     () -> consumer.poll(Duration.ofMillis(100)).isEmpty()
                             && !consumer.assignment().isEmpty());
+            List<Group> reading = List.of(new Group(protocol, true, Map.of(), Set.of(protocol)));
+            Await.until(
+                    "the group reads its topic alone", Await.HANG, () -> value(source.groups(protocol, "any")).stream()
+                            .filter(group -> group.name().equals(protocol))
+                            .toList()
+                            .equals(reading));
             consumer.commitSync(Map.of(new TopicPartition(protocol, 0), new OffsetAndMetadata(0)));
 
             Await.until("the group has a member", Await.HANG, () -> value(source.groups(protocol))

@@ -3,12 +3,15 @@ package io.quorate.kafka.source;
 
 import io.quorate.kafka.source.Connections.Kind;
 import io.quorate.kafka.source.Connections.Route;
+import io.quorate.node.groups.state.ConsumerProtocol;
 import io.quorate.node.links.source.SourceCalls.Group;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Position;
 import io.quorate.node.links.source.SourceCalls.Target;
 import io.quorate.node.links.source.SourceCalls.Topic;
+import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,6 +21,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -30,6 +37,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ConsumerGroupDescribeRequest;
+import org.apache.kafka.common.requests.DescribeGroupsRequest;
 import org.apache.kafka.common.requests.ListGroupsRequest;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.apache.kafka.common.requests.OffsetFetchResponse;
@@ -51,7 +60,19 @@ final class GroupCalls {
 
     private static final long PAUSE_MILLIS = 50;
 
-    private record Listed(int broker, boolean hasMembers) {}
+    /** The description of a group has the metadata of all its members. */
+    private static final int GROUPS_PER_DESCRIPTION = 20;
+
+    /** Where the source tells which topics a group reads. */
+    private enum Members {
+        /** It has none, or they are no consumers, such as the workers of Connect. */
+        NO_READERS,
+        CLASSIC,
+        CONSUMER,
+        UNTOLD
+    }
+
+    private record Listed(int broker, boolean hasMembers, Members members) {}
 
     private final Connections connections;
     private final KnownBrokers brokers;
@@ -59,6 +80,10 @@ final class GroupCalls {
     private final Set<String> topics;
     private final AnswerSize size = new AnswerSize("the groups and their offsets");
     private final Map<String, Listed> listed = new TreeMap<>();
+
+    /** By group: those of the topics that its members read. A group is missing if the source has not told. */
+    private final Map<String, Set<String>> subscribed = new TreeMap<>();
+
     private final Map<String, Group> found = new TreeMap<>();
 
     GroupCalls(Connections connections, KnownBrokers brokers, long deadlineNanos, Set<String> topics) {
@@ -75,6 +100,8 @@ final class GroupCalls {
         return new TopicCalls(connections, brokers, deadlineNanos)
                 .describe(Optional.of(described))
                 .thenCompose(this::listSurely)
+                // A member may commit and leave at any time, so the offsets come last.
+                .thenCompose(done -> describeMembers())
                 .thenCompose(done -> fetchOffsets())
                 .thenApply(done -> List.copyOf(found.values()));
     }
@@ -106,12 +133,84 @@ final class GroupCalls {
                                 && !group.protocolType().equals("share")) {
                             boolean isEmpty = group.groupState().equalsIgnoreCase("Empty")
                                     || group.groupState().equalsIgnoreCase("Dead");
-                            if (listed.put(group.groupId(), new Listed(broker, !isEmpty)) == null) {
+                            Members members = isEmpty ? Members.NO_READERS : membersOf(group);
+                            if (listed.put(group.groupId(), new Listed(broker, !isEmpty, members)) == null) {
                                 size.add(group.groupId());
                             }
                         }
                     }
                 }));
+    }
+
+    private static Members membersOf(ListedGroup group) {
+        if (group.groupType().equalsIgnoreCase("consumer")) {
+            return Members.CONSUMER;
+        }
+        if (group.groupType().isEmpty() || group.groupType().equalsIgnoreCase("classic")) {
+            return group.protocolType().equals("consumer") ? Members.CLASSIC : Members.NO_READERS;
+        }
+        return Members.UNTOLD;
+    }
+
+    private CompletableFuture<Void> describeMembers() {
+        Map<Listed, List<String>> alike = new LinkedHashMap<>();
+        listed.forEach((group, how) ->
+                alike.computeIfAbsent(how, first -> new ArrayList<>()).add(group));
+        return Requests.all(
+                alike.entrySet(),
+                groups -> Requests.all(
+                        Requests.split(groups.getValue(), GROUPS_PER_DESCRIPTION),
+                        some -> describeMembers(groups.getKey(), some)));
+    }
+
+    private CompletableFuture<Void> describeMembers(Listed how, List<String> groups) {
+        return switch (how.members()) {
+            case CLASSIC ->
+                send(how.broker(), new DescribeGroupsRequest.Builder(new DescribeGroupsRequestData().setGroups(groups)))
+                        .thenAccept(response -> ((DescribeGroupsResponseData) response.data())
+                                .groups().stream()
+                                        .filter(group -> group.errorCode() == Errors.NONE.code())
+                                        .forEach(group -> subscribed.put(group.groupId(), topicsOf(group))));
+            case CONSUMER ->
+                send(
+                                how.broker(),
+                                new ConsumerGroupDescribeRequest.Builder(
+                                        new ConsumerGroupDescribeRequestData().setGroupIds(groups)))
+                        .thenAccept(response -> ((ConsumerGroupDescribeResponseData) response.data())
+                                .groups().stream()
+                                        .filter(group -> group.errorCode() == Errors.NONE.code())
+                                        .forEach(group -> subscribed.put(group.groupId(), topicsOf(group))));
+            case NO_READERS, UNTOLD -> CompletableFuture.allOf();
+        };
+    }
+
+    private Set<String> topicsOf(DescribeGroupsResponseData.DescribedGroup group) {
+        Set<String> read = new TreeSet<>();
+        for (DescribeGroupsResponseData.DescribedGroupMember member : group.members()) {
+            // Kafka shows no subscriptions during a rebalance.
+            if (member.memberMetadata().length == 0) {
+                return topics;
+            }
+            ConsumerProtocol.forEachTopic(Payload.wrap(member.memberMetadata()), read::add);
+        }
+        return asked(read);
+    }
+
+    private Set<String> topicsOf(ConsumerGroupDescribeResponseData.DescribedGroup group) {
+        Set<String> read = new TreeSet<>();
+        for (ConsumerGroupDescribeResponseData.Member member : group.members()) {
+            read.addAll(member.subscribedTopicNames());
+            // Only the assignments show the topics of a pattern.
+            member.assignment().topicPartitions().forEach(topic -> read.add(topic.topicName()));
+            member.targetAssignment().topicPartitions().forEach(topic -> read.add(topic.topicName()));
+        }
+        return asked(read);
+    }
+
+    private Set<String> asked(Set<String> read) {
+        read.retainAll(topics);
+        read.forEach(size::add);
+        return read;
     }
 
     private CompletableFuture<Void> fetchOffsets() {
@@ -183,11 +282,13 @@ final class GroupCalls {
                 }
             }
         }
-        if (!positions.isEmpty()) {
+        Listed how = Objects.requireNonNull(listed.get(group));
+        boolean mayReadAny =
+                how.members() != Members.NO_READERS && answer.topics().isEmpty();
+        Set<String> read = subscribed.getOrDefault(group, mayReadAny ? topics : Set.of());
+        if (!positions.isEmpty() || !read.isEmpty()) {
             positions.values().forEach(position -> size.add(position.metadata()));
-            found.put(
-                    group,
-                    new Group(group, Objects.requireNonNull(listed.get(group)).hasMembers(), positions));
+            found.put(group, new Group(group, how.hasMembers(), positions, read));
         }
         return true;
     }

@@ -33,10 +33,21 @@ public interface CopiedOffsets {
      */
     record Offset(String topic, int partition, long groupId, long offset, String metadata) {}
 
-    record Copy(String group, List<Offset> offsets) {}
+    /** @param dropped the group ids of the partitions whose offsets go */
+    record Copy(String group, List<Offset> offsets, List<Long> dropped) {
+        public Copy(String group, List<Offset> offsets) {
+            this(group, offsets, List.of());
+        }
+    }
+
+    /** @param partitions the group ids of those in which it has an offset */
+    record Held(String group, List<Long> partitions) {}
+
+    /** Lists the held groups of all coordinators, with every copy that was answered before. Any node may call it. */
+    void listHeld(Consumer<Result<List<Held>>> answer);
 
     /**
-     * Sets the offsets that the copies name, and leaves the others. Any node may call it. It answers once, for every
+     * Sets or drops the offsets that the copies name, and leaves the others. Any node may call it. It answers once, for every
      * group, after the commits. A refusal may have left a part of the offsets stored; repeating a copy does no harm.
      * A deletion of the group or a break in a partition may undo a copy, so send all offsets before a promotion.
      *

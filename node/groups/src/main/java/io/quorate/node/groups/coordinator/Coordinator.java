@@ -121,6 +121,11 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
         return machine.group(name);
     }
 
+    /** Like {@link #group}, for those whose names come after this one, in order. */
+    public Collection<Group> groupsAfter(String name) {
+        return machine.groupsAfter(name);
+    }
+
     /**
      * Visits the groups, and leaves the loop to others in between. The walk ends early if this node stops leading.
      *

@@ -3,11 +3,14 @@ package io.quorate.node.groups.routing;
 
 import io.quorate.internal.v1.CopyGroupsRequest;
 import io.quorate.internal.v1.CopyGroupsResponse;
+import io.quorate.internal.v1.HeldGroupsRequest;
+import io.quorate.internal.v1.HeldGroupsResponse;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.ask.Questions;
+import io.quorate.node.groups.api.CopiedOffsets.Held;
 import io.quorate.node.groups.api.CopiedOffsets.Stamp;
 import io.quorate.node.groups.state.Command;
 import io.quorate.node.replication.group.GroupName;
@@ -19,6 +22,9 @@ import java.util.function.Consumer;
 final class CopyCodec {
     private static final ProtobufKind<CopyGroupsRequest, CopyGroupsResponse> KIND =
             new ProtobufKind<>(60, CopyGroupsRequest.parser(), CopyGroupsResponse.parser());
+
+    private static final ProtobufKind<HeldGroupsRequest, HeldGroupsResponse> HELD =
+            new ProtobufKind<>(62, HeldGroupsRequest.parser(), HeldGroupsResponse.parser());
 
     /** The coordinator holds a request for this long during an election. */
     private static final long HOLD_MILLIS = 1_000;
@@ -36,7 +42,8 @@ final class CopyCodec {
             CopyGroupsRequest.Copy.Builder copy = request.addCopiesBuilder()
                     .setGroup(command.group())
                     .setTerm(command.stamp().term())
-                    .setRound(command.stamp().round());
+                    .setRound(command.stamp().round())
+                    .addAllDropped(command.dropped());
             command.offsets().forEach(offset -> copy.addOffsetsBuilder()
                     .setGroupId(offset.partition())
                     .setOffset(offset.offset())
@@ -51,7 +58,33 @@ final class CopyCodec {
                         .toList())));
     }
 
+    static void askHeld(Questions questions, GroupName home, String after, Consumer<Result<List<Held>>> answer) {
+        HeldGroupsRequest request = HeldGroupsRequest.newBuilder()
+                .setPartition(home.partition())
+                .setAfter(after)
+                .build();
+        questions.askLeader(
+                home,
+                HELD.question(request),
+                HOLD_MILLIS,
+                result -> answer.accept(result.map(response -> response.getGroupsList().stream()
+                        .map(group -> new Held(group.getName(), group.getGroupIdsList()))
+                        .toList())));
+    }
+
+    private static HeldGroupsResponse encodeHeld(List<Held> page) {
+        HeldGroupsResponse.Builder response = HeldGroupsResponse.newBuilder();
+        page.forEach(held -> response.addGroupsBuilder().setName(held.group()).addAllGroupIds(held.partitions()));
+        return response.build();
+    }
+
     static void register(Questions questions, CopyRequests here) {
+        HELD.register(
+                questions,
+                (request, answer) -> here.listHere(
+                        request.getPartition(),
+                        request.getAfter(),
+                        result -> answer.accept(result.map(CopyCodec::encodeHeld))));
         KIND.register(
                 questions,
                 (request, answer) -> here.storeHere(
@@ -67,7 +100,8 @@ final class CopyCodec {
                 copy.getOffsetsList().stream()
                         .map(offset ->
                                 new Command.NewOffset(offset.getGroupId(), offset.getOffset(), 0, offset.getText()))
-                        .toList());
+                        .toList(),
+                copy.getDroppedList());
     }
 
     private static Result<Boolean> decode(CopyGroupsResponse.Outcome outcome) {

@@ -15,6 +15,7 @@ import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.coordinator.Coordinator;
 import io.quorate.node.groups.state.Command;
 import io.quorate.node.groups.state.Command.NewOffset;
+import io.quorate.node.groups.state.Group;
 import io.quorate.node.groups.state.Usage;
 import io.quorate.node.replication.group.GroupName;
 import java.util.ArrayDeque;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Checks the offsets that a link has copied, and takes them to their coordinators. Each coordinator gets one question
@@ -54,7 +56,7 @@ record CopyRequests(
         for (Copy copy : copies) {
             resolve(copy)
                     .ifOkOrElse(
-                            offsets -> split(copy.group(), stamp, offsets, commands::add),
+                            offsets -> split(copy, stamp, offsets, commands::add),
                             refusal -> results.put(copy.group(), new Result.Refused<>(refusal)));
         }
         if (commands.isEmpty()) {
@@ -70,6 +72,34 @@ record CopyRequests(
                             refuse(commands, refusal, results);
                             answer.accept(results);
                         }));
+    }
+
+    @Override
+    public void listHeld(Consumer<Result<List<Held>>> answer) {
+        this.<Integer>attempt(
+                done -> coordinators.runtime().withPartitions(done, homes -> done.accept(new Result.Ok<>(homes))),
+                counted -> counted.orRefuse(
+                        answer,
+                        homes -> Gather.<Integer, Result<List<Held>>>all(
+                                IntStream.range(0, homes).boxed().toList(),
+                                (home, done) -> listRest(coordinators.runtime().nameOf(home), new ArrayList<>(), done),
+                                lists -> answer.accept(Result.all(lists).map(all -> all.stream()
+                                        .flatMap(List::stream)
+                                        .toList())))));
+    }
+
+    private void listRest(GroupName home, List<Held> found, Consumer<Result<List<Held>>> answer) {
+        String after = found.isEmpty() ? "" : found.get(found.size() - 1).group();
+        this.<List<Held>>attempt(
+                done -> CopyCodec.askHeld(coordinators.questions(), home, after, done),
+                result -> result.orRefuse(answer, page -> {
+                    if (page.isEmpty()) {
+                        answer.accept(new Result.Ok<>(found));
+                    } else {
+                        found.addAll(page);
+                        listRest(home, found, answer);
+                    }
+                }));
     }
 
     private <T> void attempt(Attempts.Step<T> step, Consumer<Result<T>> answer) {
@@ -93,7 +123,12 @@ record CopyRequests(
                         .map(partition -> new NewOffset(partition.groupId(), offset.offset(), 0, offset.metadata()));
     }
 
-    private static void split(String group, Stamp stamp, List<NewOffset> offsets, Consumer<Command.Copy> commands) {
+    private static void split(Copy copy, Stamp stamp, List<NewOffset> offsets, Consumer<Command.Copy> commands) {
+        String group = copy.group();
+        if (!copy.dropped().isEmpty()) {
+            // It comes first and alone, so that it makes room in a full coordinator.
+            commands.accept(new Command.Copy(group, stamp, List.of(), copy.dropped()));
+        }
         int from = 0;
         long bytes = 0;
         for (int at = 0; at < offsets.size(); at++) {
@@ -113,6 +148,7 @@ record CopyRequests(
 
     private static long bytesOf(Command.Copy command) {
         return GroupRequests.ITEM_BYTES
+                + (long) Long.BYTES * command.dropped().size()
                 + command.offsets().stream().mapToLong(CopyRequests::bytesOf).sum();
     }
 
@@ -168,6 +204,33 @@ record CopyRequests(
 
     // ---- at the coordinator
 
+    /** Answers with one page of the held groups whose names come after this one. */
+    void listHere(int home, String after, Consumer<Result<List<Held>>> answer) {
+        this.<List<Held>>attempt(
+                done -> coordinatorOf(home, List.of())
+                        .orRefuse(
+                                done,
+                                coordinator -> coordinator.read(
+                                        confirmed -> new Result.Ok<>(pageOf(coordinator.groupsAfter(after))), done)),
+                answer);
+    }
+
+    private static List<Held> pageOf(Iterable<Group> groups) {
+        List<Held> page = new ArrayList<>();
+        long bytes = 0;
+        for (Group group : groups) {
+            if (bytes >= FULL_BYTES) {
+                break;
+            }
+            if (group.isHeld()) {
+                page.add(new Held(group.name(), group.partitionIds().boxed().toList()));
+                bytes += GroupRequests.ITEM_BYTES
+                        + (long) OFFSET_BYTES * group.offsets().size();
+            }
+        }
+        return page;
+    }
+
     /** Answers for each command, in order. */
     void storeHere(int home, List<Command.Copy> commands, Consumer<Result<List<Result<Boolean>>>> answer) {
         requests.serve(
@@ -207,7 +270,7 @@ record CopyRequests(
                                 group,
                                 answer,
                                 () -> coordinator.submit(
-                                        new Command.Copy(group, command.stamp(), offsets),
+                                        new Command.Copy(group, command.stamp(), offsets, command.dropped()),
                                         result -> answer.accept(result.map(stored -> true)))));
     }
 }

@@ -240,8 +240,14 @@ public sealed interface Command {
     /**
      * Stores the offsets that a link has copied, and holds the group. Presumes that no client has used the group, and that
      * it has no later stamp.
+     *
+     * @param dropped the partitions whose offsets the source does not have any more
      */
-    record Copy(String group, Stamp stamp, List<NewOffset> offsets) implements Command {
+    record Copy(String group, Stamp stamp, List<NewOffset> offsets, List<Long> dropped) implements Command {
+        public Copy(String group, Stamp stamp, List<NewOffset> offsets) {
+            this(group, stamp, offsets, List.of());
+        }
+
         @Override
         public Kind kind() {
             return Kind.COPY;

@@ -124,7 +124,8 @@ public final class CommandCodec {
             case COPY_LIMITS -> ((Command.CopyLimits) command).limits().write(out.number(COPY_LIMITS));
             case COPY -> {
                 Command.Copy copy = (Command.Copy) command;
-                yield writeOffsets(writeStamp(out.number(COPY), copy.stamp()), copy.offsets());
+                yield writeOffsets(writeStamp(out.number(COPY), copy.stamp()), copy.offsets())
+                        .list(copy.dropped(), out::number);
             }
             case END_HOLD -> out.number(END_HOLD).list(((Command.EndHold) command).partitions(), out::number);
             case RETAIN -> {
@@ -209,7 +210,7 @@ public final class CommandCodec {
             case END -> new Command.End(MarkerCodec.readEnd(in));
             case REWIND_STAGED -> new Command.RewindStaged(group, readOffsets(in));
             case COPY_LIMITS -> new Command.CopyLimits(CopiedLimits.read(in));
-            case COPY -> new Command.Copy(group, readStamp(in), readOffsets(in));
+            case COPY -> new Command.Copy(group, readStamp(in), readOffsets(in), in.list(in::number));
             case END_HOLD -> new Command.EndHold(group, in.list(in::number));
             case RETAIN -> new Command.Retain(in.list(in::text), in.number());
             case LEAVE -> new Command.Leave(group, in.text(), in.number(), in.constant(Command.Cause.values()));

@@ -61,6 +61,8 @@ final class CopyRules {
         if (refusal.isPresent()) {
             return new Result.Refused<>(refusal.get());
         }
+        // A group that loses its last offset stays until it expires, so that its stamp keeps older copies out.
+        copy.dropped().forEach(group::dropOffset);
         OffsetRules.store(group, offsets, 0, timeMillis);
         group.stamp = Optional.of(copy.stamp());
         group.isHeld = true;

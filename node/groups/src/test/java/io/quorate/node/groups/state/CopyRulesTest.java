@@ -108,6 +108,20 @@ class CopyRulesTest {
     }
 
     @Test
+    @DisplayName("drops offsets unless it is late, and keeps older copies out of the emptied group")
+    void dropped() {
+        state.accepts(copy(1, 2, 10, 1, 2));
+        state.refuses(Reason.FENCED, new Command.Copy(GROUP, new Stamp(1, 1), List.of(), List.of(1L)));
+        state.accepts(new Command.Copy(GROUP, new Stamp(1, 3), List.of(), List.of(2L)));
+        assertEquals(List.of(1L), state.group().partitionIds().boxed().toList());
+
+        state.accepts(new Command.Copy(GROUP, new Stamp(1, 4), List.of(), List.of(1L)));
+
+        state.refuses(Reason.FENCED, copy(1, 3, 10, 1));
+        assertTrue(state.group().offsets().isEmpty());
+    }
+
+    @Test
     @DisplayName("stays held if it has brought a partition that the end of the hold did not know")
     void overtakenEnd() {
         state.accepts(copy(1, 1, 10, 1));
@@ -158,9 +172,9 @@ class CopyRulesTest {
     @DisplayName("keeps its bytes, and gives a snapshot version 5 only until a client uses the group")
     void bytes() {
         List<Command> commands = List.of(
-                new Command.Copy("g", new Stamp(3, 300), List.of(new NewOffset(1, 2, 0, "t"))),
+                new Command.Copy("g", new Stamp(3, 300), List.of(new NewOffset(1, 2, 0, "t")), List.of(5L)),
                 new Command.EndHold("g", List.of(1L)));
-        Payload entry = Payload.wrap(HexFormat.of().parseHex("020102" + "01671b03ac02010102000174" + "01671c0101"));
+        Payload entry = Payload.wrap(HexFormat.of().parseHex("020102" + "01671b03ac020101020001740105" + "01671c0101"));
         assertEquals(entry, AppliedGroups.entryOf(true, commands));
         assertEquals(commands, CommandCodec.decode(entry).commands());
 

@@ -2,13 +2,16 @@
 package io.quorate.node.links.control;
 
 import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.groups.api.CopiedOffsets;
 import io.quorate.node.links.source.SourceCalls.Group;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -19,6 +22,9 @@ final class GroupCopies {
     /** By group: the offsets that this leader has stored. */
     private final Map<String, List<CopiedOffsets.Offset>> stored = new TreeMap<>();
 
+    /** Whether the next copy looks for offsets that the source has deleted. */
+    private boolean isComparisonDue = true;
+
     GroupCopies(CopiedOffsets coordinators) {
         this.coordinators = coordinators;
     }
@@ -26,11 +32,12 @@ final class GroupCopies {
     /** Lets the next copy store all offsets again. An operator may have deleted a group, or a recovery may have rewound it. */
     void forget() {
         stored.clear();
+        isComparisonDue = true;
     }
 
     /**
      * Stores the offsets in these topics that have changed. None lies beyond its copy, so a group may repeat records after a
-     * promotion, but skips none.
+     * promotion, but skips none. The first call, and the first after {@link #forget}, also drops those that the source has deleted.
      *
      * @param then gets a sentence for each group that is not stored
      */
@@ -46,23 +53,73 @@ final class GroupCopies {
                 .flatMap(topic -> copies.of(topic).stream())
                 .filter(copy -> copy.report().isPresent())
                 .forEach(copy -> reported.put(copy.partition(), copy));
-        List<CopiedOffsets.Copy> changed = source.groups().stream()
+        Map<String, CopiedOffsets.Copy> changed = new TreeMap<>();
+        source.groups().stream()
                 .map(group -> new CopiedOffsets.Copy(group.name(), offsetsOf(group, reported)))
                 .filter(copy -> !copy.offsets().isEmpty() && !copy.offsets().equals(stored.get(copy.group())))
-                .toList();
-        if (changed.isEmpty()) {
-            then.accept(List.of());
+                .forEach(copy -> changed.put(copy.group(), copy));
+        List<String> troubles = new ArrayList<>();
+        if (!isComparisonDue) {
+            store(stamp, changed.values(), troubles, then);
             return;
         }
-        coordinators.copy(stamp, changed, answers -> {
-            List<String> troubles = new ArrayList<>();
+        coordinators.listHeld(listed -> {
+            listed.ifOkOrElse(
+                    held -> {
+                        isComparisonDue = false;
+                        addLeftovers(held, source, copies, changed);
+                    },
+                    refusal -> troubles.add("the copied groups cannot be listed here: " + refusal.message()));
+            store(stamp, changed.values(), troubles, then);
+        });
+    }
+
+    /**
+     * Drops what the source lacks, in all topics that are still copied: an offset in another topic would hold a promoted group.
+     * A topic that the source has deleted keeps its offsets, as it keeps its records.
+     */
+    private static void addLeftovers(
+            List<CopiedOffsets.Held> held, SourceState source, Copies copies, Map<String, CopiedOffsets.Copy> changed) {
+        Map<Long, Partition> compared = new TreeMap<>();
+        source.copied().stream()
+                .filter(topic -> source.topic(topic).isPresent())
+                .filter(topic -> copies.registry()
+                        .links()
+                        .topic(topic.getTopic())
+                        .filter(LinkTable::isCopied)
+                        .isPresent())
+                .flatMap(topic -> copies.of(topic).stream())
+                .forEach(copy -> compared.put(copy.groupId(), copy.partition()));
+        Map<String, Set<Partition>> atSource = new TreeMap<>();
+        source.groups()
+                .forEach(group -> atSource.put(group.name(), group.positions().keySet()));
+        for (CopiedOffsets.Held group : held) {
+            Set<Partition> kept = atSource.getOrDefault(group.group(), Set.of());
+            List<Long> dropped = group.partitions().stream()
+                    .filter(id -> compared.containsKey(id) && !kept.contains(compared.get(id)))
+                    .toList();
+            if (!dropped.isEmpty()) {
+                changed.merge(
+                        group.group(),
+                        new CopiedOffsets.Copy(group.group(), List.of(), dropped),
+                        (copy, drop) -> new CopiedOffsets.Copy(copy.group(), copy.offsets(), dropped));
+            }
+        }
+    }
+
+    private void store(
+            CopiedOffsets.Stamp stamp,
+            Collection<CopiedOffsets.Copy> changed,
+            List<String> troubles,
+            Consumer<List<String>> then) {
+        coordinators.copy(stamp, List.copyOf(changed), answers -> {
             for (CopiedOffsets.Copy copy : changed) {
                 stored.remove(copy.group());
                 Objects.requireNonNull(answers.get(copy.group()))
-                        .ifOkOrElse(
-                                done -> stored.put(copy.group(), copy.offsets()),
-                                refusal -> troubles.add(
-                                        "group \"" + copy.group() + "\" is not copied: " + refusal.message()));
+                        .ifOkOrElse(done -> stored.put(copy.group(), copy.offsets()), refusal -> {
+                            isComparisonDue |= !copy.dropped().isEmpty();
+                            troubles.add("group \"" + copy.group() + "\" is not copied: " + refusal.message());
+                        });
             }
             then.accept(troubles);
         });

@@ -188,7 +188,7 @@ final class Promotion {
         for (Group group : second.groups()) {
             Set<String> others = new TreeSet<>();
             group.positions().keySet().forEach(partition -> others.add(partition.topic()));
-            if (!others.removeAll(names)) {
+            if (!others.removeAll(names) && group.subscribed().stream().noneMatch(names::contains)) {
                 continue;
             }
             String subject = "group \"" + group.name() + "\" ";

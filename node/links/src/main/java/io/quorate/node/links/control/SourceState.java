@@ -12,6 +12,7 @@ import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.Group;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Topic;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,22 +26,28 @@ import java.util.function.Consumer;
  * group, and also the output that was written before the group's commit.
  *
  * @param startMillis the source had committed nothing else by this time
+ * @param copied the topics whose groups were read
  * @param ends lacks the partitions without a leader
  */
-record SourceState(long startMillis, List<Group> groups, Cluster cluster, Map<Partition, Result<Ends>> ends) {
+record SourceState(
+        long startMillis,
+        List<StoredLinkedTopic> copied,
+        List<Group> groups,
+        Cluster cluster,
+        Map<Partition, Result<Ends>> ends) {
     /** The groups are those of the topics that are still copied. */
     static void read(NodeContext node, Source source, StoredLink link, Consumer<Result<SourceState>> answer) {
         long startMillis = node.time().millis();
         Set<String> all = new TreeSet<>();
-        Set<String> copied = new TreeSet<>();
+        List<StoredLinkedTopic> copied = new ArrayList<>();
         for (StoredLinkedTopic topic : node.registry().links().topicsOf(link.getName())) {
             all.add(topic.getTopic());
             if (LinkTable.isCopied(topic)) {
-                copied.add(topic.getTopic());
+                copied.add(topic);
             }
         }
         source.readGroups(
-                copied,
+                new TreeSet<>(copied.stream().map(StoredLinkedTopic::getTopic).toList()),
                 read -> read.orRefuse(
                         answer,
                         groups -> source.describe(
@@ -55,7 +62,11 @@ record SourceState(long startMillis, List<Group> groups, Cluster cluster, Map<Pa
                                                 ends -> answer.accept(
                                                         new Result.Ok<>(
                                                                 new SourceState(
-                                                                        startMillis, groups, cluster, ends))))))));
+                                                                        startMillis,
+                                                                        copied,
+                                                                        groups,
+                                                                        cluster,
+                                                                        ends))))))));
     }
 
     static boolean isSameTopic(StoredLinkedTopic linked, Topic topic) {
@@ -83,6 +94,6 @@ record SourceState(long startMillis, List<Group> groups, Cluster cluster, Map<Pa
         lower.replaceAll((partition, result) -> result.map(own -> later.knownEnds(partition)
                 .filter(now -> now.highWatermark() < own.highWatermark())
                 .orElse(own)));
-        return new SourceState(startMillis, groups, cluster, lower);
+        return new SourceState(startMillis, copied, groups, cluster, lower);
     }
 }

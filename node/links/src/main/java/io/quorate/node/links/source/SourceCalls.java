@@ -73,8 +73,15 @@ public interface SourceCalls extends AutoCloseable {
     /** @param metadata the text that was committed with the offset */
     record Position(long offset, String metadata) {}
 
-    /** @param positions only those in the topics that were asked for */
-    record Group(String name, boolean hasMembers, Map<Partition, Position> positions) {}
+    /**
+     * @param positions only those in the topics that were asked for
+     * @param subscribed those of these topics that its members read, or may read if the source does not tell
+     */
+    record Group(String name, boolean hasMembers, Map<Partition, Position> positions, Set<String> subscribed) {
+        public Group(String name, boolean hasMembers, Map<Partition, Position> positions) {
+            this(name, hasMembers, positions, Set.of());
+        }
+    }
 
     /** Describes these topics, or all that the login may see. It creates none. */
     void describe(Optional<Set<String>> topics, Consumer<Result<Cluster>> answer);
@@ -104,8 +111,8 @@ public interface SourceCalls extends AutoCloseable {
             Map<Target, Long> offsets, int maxBytes, int waitMillis, Consumer<Map<Partition, Result<Fetched>>> answer);
 
     /**
-     * Answers with each consumer group that has an offset in one of these topics. It is refused unless the list is surely complete,
-     * as far as the login may see groups. A transaction that has staged an offset refuses it too.
+     * Answers with each consumer group that has an offset in one of these topics, or members that read one. It is refused unless the
+     * list is surely complete, as far as the login may see groups. A transaction that has staged an offset refuses it too.
      */
     void readGroups(Set<String> topics, Consumer<Result<List<Group>>> answer);
 

@@ -285,6 +285,12 @@ class CopiedOffsetsTest {
         copy(1, again).values().forEach(VirtualCluster::valueOf);
 
         assertEquals(copies.size(), results.size());
+        Answer<List<CopiedOffsets.Held>> held = new Answer<>();
+        copiesOf(cluster.metadataLeader()).listHeld(held::take);
+        cluster.await("the list of held groups", held::isThere);
+        assertEquals(
+                copies.stream().map(Copy::group).sorted().toList(),
+                held.value().stream().map(CopiedOffsets.Held::group).sorted().toList());
         assertEquals(
                 copies.size(),
                 group.<List<GroupDescription.Summary>>ask(GroupApi::list)

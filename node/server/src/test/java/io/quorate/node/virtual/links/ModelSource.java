@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -156,6 +157,9 @@ final class ModelSource {
     static final class ModelGroup {
         final Map<Partition, Position> positions = new TreeMap<>();
         boolean hasMembers;
+
+        /** The topics that its members read. */
+        final Set<String> subscribed = new TreeSet<>();
     }
 
     final Map<String, ModelTopic> topics = new TreeMap<>();
@@ -190,6 +194,13 @@ final class ModelSource {
     ModelGroup commit(String group, String topic, int partition, long offset) {
         ModelGroup found = groups.computeIfAbsent(group, first -> new ModelGroup());
         found.positions.put(new Partition(topic, partition), new Position(offset, "at " + offset));
+        return found;
+    }
+
+    ModelGroup join(String group, String topic) {
+        ModelGroup found = groups.computeIfAbsent(group, first -> new ModelGroup());
+        found.hasMembers = true;
+        found.subscribed.add(topic);
         return found;
     }
 
@@ -360,8 +371,10 @@ final class ModelSource {
                         groups.forEach((name, group) -> {
                             Map<Partition, Position> positions = new TreeMap<>(group.positions);
                             positions.keySet().removeIf(partition -> !names.contains(partition.topic()));
-                            if (!positions.isEmpty()) {
-                                found.add(new Group(name, group.hasMembers, positions));
+                            Set<String> read = new TreeSet<>(group.subscribed);
+                            read.retainAll(group.hasMembers ? names : Set.of());
+                            if (!positions.isEmpty() || !read.isEmpty()) {
+                                found.add(new Group(name, group.hasMembers, positions, read));
                             }
                         });
                         afterGroups.run();
