@@ -33,6 +33,7 @@ public final class LinkLeader {
     private static final long BEHIND_MILLIS = 60_000;
 
     private static final long RETRY_MILLIS = 500;
+    private static final long TURN_MILLIS = 20;
 
     private final NodeContext node;
     private final StoredLink created;
@@ -47,6 +48,7 @@ public final class LinkLeader {
     private Optional<Consumer<Result<PromoteLinkResponse>>> promoting = Optional.empty();
 
     private boolean isFinishing;
+    private boolean isStoringGroups;
     private boolean isStopped;
 
     /** @param stamps each is higher than all before it */
@@ -222,6 +224,21 @@ public final class LinkLeader {
         ChangeLinksCommand.Builder command = ChangeLinksCommand.newBuilder();
         command.getAdvanceBuilder().addAllTopics(topics).setPromotedLink(isWhole ? created.getName() : "");
         node.metadata().changeLinks(command.build(), noting(result -> {}, then));
+    }
+
+    /**
+     * Lets one round or promotion at a time store groups. Else a round could store an offset that the promotion has just found
+     * to be deleted.
+     *
+     * @param work runs its argument when it is done
+     */
+    void inTurn(Consumer<Runnable> work) {
+        if (isStoringGroups) {
+            after(TURN_MILLIS, () -> inTurn(work));
+        } else {
+            isStoringGroups = true;
+            work.accept(() -> isStoringGroups = false);
+        }
     }
 
     void after(long millis, Runnable then) {

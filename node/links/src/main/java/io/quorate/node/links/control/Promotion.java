@@ -113,14 +113,16 @@ final class Promotion {
             respond();
             return;
         }
-        // A new instance knows no stored offset, so it sends them all.
-        new GroupCopies(leader.coordinators()).copy(leader.nextStamp(), second, open, copies, troubles -> {
-            troubles.forEach(obstacles::add);
-            if (obstacles.isEmpty()) {
-                leader.advance(promoted, asked.isEmpty(), result -> result.orRefuse(answer, decided -> respond()));
-            } else {
-                respond();
-            }
+        leader.inTurn(done -> {
+            // A new instance knows no stored offset, so it sends them all.
+            new GroupCopies(leader.coordinators()).copy(leader.nextStamp(), second, open, copies, troubles -> {
+                troubles.forEach(obstacles::add);
+                leader.advance(
+                        obstacles.isEmpty() ? promoted : List.of(), obstacles.isEmpty() && asked.isEmpty(), result -> {
+                            done.run();
+                            result.orRefuse(answer, decided -> respond());
+                        });
+            });
         });
     }
 

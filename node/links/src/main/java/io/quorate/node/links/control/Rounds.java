@@ -83,7 +83,7 @@ final class Rounds {
                     .toList();
             status.onAwaited(awaited, source, millisSince(round.startNanos()));
             if (awaited.isEmpty()) {
-                store(round, source, copies);
+                leader.inTurn(done -> store(round, source, copies, done));
             } else if (awaited.stream().anyMatch(topic -> !isReachable(topic, source, copies))) {
                 isSyncDue |= awaited.stream().anyMatch(topic -> source.topic(topic).stream()
                         .anyMatch(found ->
@@ -109,7 +109,7 @@ final class Rounds {
                         .allMatch(copy -> source.knownEnds(copy.partition()).isPresent());
     }
 
-    private void store(Round round, SourceState source, Copies copies) {
+    private void store(Round round, SourceState source, Copies copies, Runnable done) {
         List<StoredLinkedTopic> topics = leader.copiedTopics();
         Set<Long> complete = new TreeSet<>();
         List<StoredLinkedTopic> advanced = new ArrayList<>();
@@ -132,6 +132,7 @@ final class Rounds {
             }
         }
         groups.copy(round.stamp(), source, topics, copies, troubles -> {
+            done.run();
             status.onGroups(source.groups().size(), troubles);
             if (troubles.isEmpty()) {
                 status.onCopiedUntil(source.startMillis(), complete);

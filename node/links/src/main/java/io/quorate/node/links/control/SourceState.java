@@ -3,6 +3,7 @@ package io.quorate.node.links.control;
 
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.service.NodeContext;
@@ -46,27 +47,28 @@ record SourceState(
                 copied.add(topic);
             }
         }
+        Set<String> needed =
+                new TreeSet<>(copied.stream().map(StoredLinkedTopic::getTopic).toList());
         source.readGroups(
-                new TreeSet<>(copied.stream().map(StoredLinkedTopic::getTopic).toList()),
-                read -> read.orRefuse(
-                        answer,
-                        groups -> source.describe(
-                                link.getSourceClusterId(),
-                                Optional.of(all),
-                                described -> described.orRefuse(
-                                        answer,
-                                        cluster -> source.findEnds(
-                                                cluster.topics().values().stream()
-                                                        .flatMap(Source::targetsOf)
-                                                        .toList(),
-                                                ends -> answer.accept(
-                                                        new Result.Ok<>(
-                                                                new SourceState(
-                                                                        startMillis,
-                                                                        copied,
-                                                                        groups,
-                                                                        cluster,
-                                                                        ends))))))));
+                needed,
+                read -> read.orRefuse(answer, groups -> {
+                    Consumer<Result<Cluster>> findEnds = described -> described.orRefuse(
+                            answer,
+                            cluster -> source.findEnds(
+                                    cluster.topics().values().stream()
+                                            .flatMap(Source::targetsOf)
+                                            .toList(),
+                                    ends -> answer.accept(new Result.Ok<>(
+                                            new SourceState(startMillis, copied, groups, cluster, ends)))));
+                    source.describe(link.getSourceClusterId(), Optional.of(all), described -> {
+                        if (described.isRefusedAs(Reason.PERMISSION_DENIED) && !needed.equals(all)) {
+                            // The source may have withdrawn its rules for a promoted topic.
+                            source.describe(link.getSourceClusterId(), Optional.of(needed), findEnds);
+                        } else {
+                            findEnds.accept(described);
+                        }
+                    });
+                }));
     }
 
     static boolean isSameTopic(StoredLinkedTopic linked, Topic topic) {

@@ -538,6 +538,20 @@ class LinkTest {
     }
 
     @Test
+    @DisplayName("goes on with the other topics when the source withdraws its rules for a promoted one")
+    void promotedTopicForbidden() {
+        source.create("clicks", 1);
+        linked.follow();
+        linked.promote(request -> request.addTopics("orders"));
+
+        source.forbidden.add("orders");
+        source.log("clicks", 0).append("a");
+
+        linked.promote(request -> request);
+        linked.assertEqual("clicks", 0);
+    }
+
+    @Test
     @DisplayName("finishes a decided promotion without its source, and after a crash of all nodes")
     void finishesAlone() {
         orders.append("a");

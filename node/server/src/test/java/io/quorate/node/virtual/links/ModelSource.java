@@ -167,6 +167,10 @@ final class ModelSource {
     String clusterId = "old";
     boolean isDown;
     boolean mayRead = true;
+
+    /** The topics that the login may not describe. */
+    final Set<String> forbidden = new TreeSet<>();
+
     long lostConnections;
 
     /** Runs between the reading of the groups and the next call. */
@@ -258,6 +262,10 @@ final class ModelSource {
 
         @Override
         public void describe(Optional<Set<String>> names, Consumer<Result<Cluster>> answer) {
+            if (names.stream().flatMap(Set::stream).anyMatch(forbidden::contains)) {
+                answer(0, () -> refused(Reason.PERMISSION_DENIED), answer);
+                return;
+            }
             answerIfUp(
                     () -> {
                         Map<String, Topic> found = new TreeMap<>();
