@@ -4,6 +4,7 @@ package io.quorate.manual.reference;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.quorate.client.TopicOptions;
+import io.quorate.client.link.LinkConfig;
 import io.quorate.client.security.IssuerSettings;
 import io.quorate.client.security.NamespaceChange;
 import io.quorate.kafka.RawClient;
@@ -17,6 +18,7 @@ import java.io.UncheckedIOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -41,19 +43,22 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
             "quorate_issuer_keys",
             "quorate_topic_live_bytes",
             "quorate_namespace_limit",
+            "quorate_link_offsets_behind",
             "quorate_feature_level",
             "quorate_disk_free_bytes");
 
-    /** @param archive an empty directory */
-    static NodeAnswers ask(Path archive) {
+    /** Both directories are empty. */
+    static NodeAnswers ask(Path archive, Path sources) {
         // A node looks at its free space only if it has a limit for it.
         TestClusterConfig config = TestClusterConfig.ofNodes(3)
                 .withHttp()
                 .withSetting("archive.url", archive.toString())
+                .withSetting("links.sources_dir", sources.toString())
                 .withSetting("disk.low_free_bytes", "1")
                 .withSetting("disk.critical_free_bytes", "1");
         HttpClient http = HttpClient.newHttpClient();
-        try (TestCluster cluster = TestCluster.start(config)) {
+        try (TestCluster source = TestCluster.start(TestClusterConfig.ofNodes(1));
+                TestCluster cluster = TestCluster.start(config)) {
             cluster.client()
                     .admin()
                     .createTopic(
@@ -64,6 +69,10 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
             cluster.client().namespaces().create("shop.", NamespaceChange.NONE);
             IssuerSettings issuer = IssuerSettings.NONE.withUrl("corp").withAudience("quorate");
             cluster.client().issuers().add("corp", issuer.withKeys(new TestIssuer().keySet()));
+            Files.writeString(
+                    sources.resolve("old.properties"),
+                    "bootstrap.servers=" + source.node(1).kafkaAddress());
+            cluster.client().links().create("old", LinkConfig.NONE.withAllTopics(true));
             String metrics = Await.value("the nodes serve " + LATE_METRICS, LIMIT, () -> Optional.of(
                             cluster.nodes().stream()
                                     .map(node -> get(http, node, "/metrics").orElse(""))
@@ -77,6 +86,8 @@ record NodeAnswers(JsonObject openApi, String metrics, ApiVersionsResponseData k
                         metrics,
                         kafka.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class));
             }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -47,6 +47,9 @@ class ReferenceTest {
     @TempDir
     static Path archive;
 
+    @TempDir
+    static Path sources;
+
     private static Commands commands;
     private static NodeAnswers node;
     private static List<Path> files;
@@ -95,7 +98,7 @@ class ReferenceTest {
     /** Starts the nodes only when a chosen page needs them. */
     private static NodeAnswers node() {
         if (node == null) {
-            node = NodeAnswers.ask(archive);
+            node = NodeAnswers.ask(archive, sources);
         }
         return node;
     }

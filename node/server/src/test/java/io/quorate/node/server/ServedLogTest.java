@@ -241,6 +241,7 @@ class ServedLogTest {
                         "quorate.v1.GroupService",
                         "quorate.v1.InspectionService",
                         "quorate.v1.IssuerService",
+                        "quorate.v1.LinkService",
                         "quorate.v1.LogService",
                         "quorate.v1.NamespaceService",
                         "quorate.v1.QueueService",

@@ -121,8 +121,8 @@ class LinkTest {
 
         LinkDescription link = linked.describe();
         assertEquals(State.STATE_COPYING, stateOf(link, "orders"));
-        assertEquals(160, link.getOffsetsBehind(), 25);
-        assertEquals(17_000, link.getRemainingMs(), 8_000);
+        assertEquals(160, (double) link.getOffsetsBehind(), 25);
+        assertEquals(17_000, (double) link.getRemainingMs(), 8_000);
     }
 
     @Test
