@@ -81,7 +81,7 @@ public final class LinkPlan {
     }
 
     private void count(Topic topic, Map<Partition, Result<Ends>> ends) {
-        CreateLinkResponse.Topic.Builder row = plan.addTopicsBuilder()
+        CreateLinkResponse.PlannedTopic.Builder row = plan.addTopicsBuilder()
                 .setName(topic.name())
                 .setPartitions(topic.partitions().size());
         for (int number = 0; number < topic.partitions().size(); number++) {
