@@ -29,6 +29,7 @@ import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.time.ClusterClock;
+import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import java.util.Collections;
 import java.util.List;
@@ -110,7 +111,7 @@ final class LocalMember {
                 candidacies::founders,
                 contacts::registration,
                 () -> metadata.get()
-                        .filter(found -> hasEmptyLog(found.replica()))
+                        .filter(found -> awaitsRegistry(found.replica()))
                         .isPresent(),
                 (peer, verdict) -> seams.transport().send(peer, verdict.in(lives.own())));
         trust = new MutualTrust(self, loop.clock(), guard::isStranger, peers::isUp);
@@ -124,8 +125,13 @@ final class LocalMember {
         return guard.trusts(peer);
     }
 
-    private static boolean hasEmptyLog(Replica registry) {
-        return registry.isRunning() && registry.core().lastIndex() == 0;
+    private static boolean awaitsRegistry(Replica registry) {
+        if (!registry.isRunning()) {
+            return false;
+        }
+        RaftCore core = registry.core();
+        return core.lastIndex() == 0
+                || (core.commitIndex() == 0 && !core.membership().isVoter(core.self()));
     }
 
     Candidacy firstCandidacy() {

@@ -52,7 +52,7 @@ public final class PeerGuard {
     private final PeerRecords records;
     private final Supplier<List<NodeId>> founders;
     private final Registrations registrations;
-    private final BooleanSupplier hasEmptyLog;
+    private final BooleanSupplier awaitsRegistry;
     private final BiConsumer<NodeId, Standing> send;
     /** The peers whose last status claimed membership. */
     private final SortedMap<NodeId, Member> members = new TreeMap<>();
@@ -70,20 +70,21 @@ public final class PeerGuard {
     /**
      * @param founders the configured founders; used only until this node is admitted
      * @param registrations looks up a peer in the registry
-     * @param hasEmptyLog whether this node is admitted, and its replica of the registry has no entry yet
+     * @param awaitsRegistry whether this node is admitted, and its replica of the registry has no entry yet, or does not vote and
+     *     knows no commit
      */
     public PeerGuard(
             NodeId self,
             PeerRecords records,
             Supplier<List<NodeId>> founders,
             Registrations registrations,
-            BooleanSupplier hasEmptyLog,
+            BooleanSupplier awaitsRegistry,
             BiConsumer<NodeId, Standing> send) {
         this.self = self;
         this.records = records;
         this.founders = founders;
         this.registrations = registrations;
-        this.hasEmptyLog = hasEmptyLog;
+        this.awaitsRegistry = awaitsRegistry;
         this.send = send;
     }
 
@@ -236,11 +237,11 @@ public final class PeerGuard {
     }
 
     /**
-     * Whether this node has joined and has got no entry yet. It has counted no quorum, so its records are only first
+     * Whether this node has joined and has applied no entry yet. It counts no quorum, so its records are only first
      * impressions. If one is of a stranger's disk, the true peer may be the leader, and the only source of the registry.
      */
     private boolean reliesOnNobody() {
-        return records.latest().admission().orElse(0) > 0 && hasEmptyLog.getAsBoolean();
+        return records.latest().admission().orElse(0) > 0 && awaitsRegistry.getAsBoolean();
     }
 
     /** Whether the first contact with a peer is no surprise: it is a founder, or this node is new itself. */

@@ -16,12 +16,15 @@ import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.raft.log.NodeId;
+import io.quorate.raft.message.AppendAccepted;
 import io.quorate.raft.message.PreVoteRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A node that starts with a data directory from an earlier cluster")
 class EarlierClusterTest {
@@ -199,17 +202,26 @@ class EarlierClusterTest {
         cluster.await("node 4 to be ready", () -> cluster.node(4).api().isReady());
     }
 
-    @Test
-    @DisplayName("can lead a node that has met it with a higher admission, and has stopped right after it had joined")
-    void metByNodeThatStopsEarly() {
+    @ParameterizedTest(name = "after {0} ms")
+    @ValueSource(ints = {0, 1, 2, 3, 5, 10, 20, 50, 500})
+    @DisplayName(
+            "can lead a node that has met it with a higher admission, and has stopped right after its first entries")
+    void metByNodeThatStopsEarly(int millis) {
         VirtualCluster cluster = secondCluster(3, 2);
         meetJoiningNode(cluster);
         cluster.node(2).kill();
         cluster.node(4).kill();
         cluster.node(4).start();
+        boolean[] hasEntries = {false};
+        cluster.network().drop((from, message) -> {
+            hasEntries[0] |= from.value() == 4
+                    && message instanceof PeerMessage.ForGroup raft
+                    && raft.message() instanceof AppendAccepted;
+            return false;
+        });
         cluster.change(new ClusterChange.AddNode(4, "peer-4:75")).value();
-        cluster.await("node 4 to be ready", () -> cluster.node(4).api().isReady());
-        cluster.run(50);
+        cluster.await("the first entries of node 4", () -> hasEntries[0]);
+        cluster.run(millis);
         cluster.node(4).kill();
         cluster.node(2).start();
         cluster.run(5_000);
