@@ -2,6 +2,7 @@
 package io.quorate.node.archive.restore;
 
 import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.cluster.coordinator.CoordinatorRuntime;
@@ -30,21 +31,40 @@ import java.util.stream.Stream;
  */
 final class Causes {
 
+    /**
+     * The end of a transaction whose decision is not among the entries that its coordinator has vouched for.
+     *
+     * @param before an end of the participant that leaves the entry out
+     */
+    record LateEnd(ArchivedEnd before, ArchivedEnd coordinator) {
+        /**
+         * Whether the end came after the time, whatever its stamp says. Else a break has taken its decision.
+         *
+         * @param earlier by group id: the ends of the receipts before the time
+         */
+        boolean isAfterTime(Map<Long, ArchivedEnd> earlier) {
+            ArchivedEnd none = ArchivedEnd.getDefaultInstance();
+            return before.getIndex()
+                            >= earlier.getOrDefault(before.getGroupId(), none).getIndex()
+                    && !Breaks.lieBetween(
+                            earlier.getOrDefault(coordinator.getGroupId(), none).getTerm(), coordinator.getTerm());
+        }
+    }
+
     /** The archive has an entry, and not yet its cause. */
     static final class Lacking extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
 
-        /** An end of the participant that leaves the entry out, and keeps all that the receipt promises. */
-        final transient Optional<ArchivedEnd> endBefore;
+        final transient Optional<LateEnd> lateEnd;
 
         private Lacking(String transaction) {
             this(transaction, Optional.empty());
         }
 
-        private Lacking(String transaction, Optional<ArchivedEnd> endBefore) {
+        private Lacking(String transaction, Optional<LateEnd> lateEnd) {
             super(transaction);
-            this.endBefore = endBefore;
+            this.lateEnd = lateEnd;
         }
     }
 
@@ -156,12 +176,13 @@ final class Causes {
         if (part.endIndex <= participant.index()) {
             boolean isDecided = decision.decidedIndex() != Decisions.NEVER;
             if (!isDecided && !mayBeTorn) {
-                // The coordinator has vouched without the decision. So the end came after the time, whatever its stamp
-                // says.
                 throw new Lacking(
                         part.transaction.name(),
-                        Optional.of(part.endBefore)
-                                .filter(end -> participant.isVouched() && coordinator.cut.isVouched()));
+                        coordinator
+                                .cut
+                                .scannedVouch()
+                                .filter(end -> participant.isVouched())
+                                .map(end -> new LateEnd(part.endBefore, end)));
             }
             return isDecided && coordinator.cut.keep(decision.decidedIndex());
         }

@@ -185,6 +185,11 @@ final class LogCut {
         return mayBeCause() || (isVouched && (isNearSetBack || stampMillis > writtenMillis));
     }
 
+    /** The vouched end, if the scan has reached it. */
+    Optional<ArchivedEnd> scannedVouch() {
+        return vouched.filter(end -> end.getIndex() <= visited.index());
+    }
+
     /** During the scan: the vouched end, lowered to the entry before the present one. */
     ArchivedEnd endBeforeVisited() {
         return vouched.orElse(ArchivedEnd.getDefaultInstance()).toBuilder()

@@ -148,20 +148,10 @@ public final class RestorePoint {
     /** Null until a group lacks an end in {@link #ends}, or a receipt is lost. */
     private @Nullable Map<Long, ArchivedEnd> endsBefore;
 
-    /** @param ending the groups of a topic that was deleted at this time. They keep all that they have */
-    private RestorePoint(
-            Folder folder,
-            long millis,
-            Terms terms,
-            Predicate<GroupName> isWanted,
-            List<GroupName> ending,
-            Collection<ArchivedEnd> flushed,
-            Workers workers,
-            PlanMemory memory) {
-        this(folder, millis, terms, isWanted, ending, flushed, Map.of(), workers, memory);
-    }
-
-    /** @param lowered by group id: ends that take the place of the receipt's */
+    /**
+     * @param ending the groups of a topic that was deleted at this time. They keep all that they have
+     * @param lowered by group id: ends that take the place of the receipt's
+     */
     private RestorePoint(
             Folder folder,
             long millis,
@@ -318,7 +308,7 @@ public final class RestorePoint {
                 workers,
                 new PlanMemory(workers.memoryBytes()));
         try {
-            return atMillis.isPresent() ? withoutLateEnds(atMillis.getAsLong(), at) : latest(folder, at);
+            return atMillis.isPresent() ? withoutLateEnds(folder, atMillis.getAsLong(), at) : latest(folder, at);
         } catch (Causes.Lacking lacking) {
             throw torn(atMillis.orElse(folder.untilMillis()), lacking);
         }
@@ -329,7 +319,8 @@ public final class RestorePoint {
         int last = folder.receipts().size() - 1;
         for (int back = 0; ; back++) {
             try {
-                return withoutLateEnds(folder.receipts().get(last - back).untilMillis(), at);
+                return withoutLateEnds(
+                        folder, folder.receipts().get(last - back).untilMillis(), at);
             } catch (Causes.Lacking lacking) {
                 if (back == Math.min(last, ArchiveSetup.LAST_RECEIPTS - 1)) {
                     throw lacking;
@@ -340,13 +331,16 @@ public final class RestorePoint {
 
     /** A wrong clock can keep the end of a transaction that was decided only after the time. This cuts before such ends. */
     private static RestorePoint withoutLateEnds(
-            long millis, BiFunction<Long, Map<Long, ArchivedEnd>, RestorePoint> at) {
+            Folder folder, long millis, BiFunction<Long, Map<Long, ArchivedEnd>, RestorePoint> at) {
         Map<Long, ArchivedEnd> lowered = new TreeMap<>();
         for (int attempt = 1; ; attempt++) {
             try {
                 return at.apply(millis, lowered);
             } catch (Causes.Lacking lacking) {
-                ArchivedEnd end = lacking.endBefore.orElseThrow(() -> lacking);
+                ArchivedEnd end = lacking.lateEnd
+                        .filter(late -> late.isAfterTime(folder.endsBefore(millis)))
+                        .orElseThrow(() -> lacking)
+                        .before();
                 if (end.equals(lowered.put(end.getGroupId(), end)) || attempt == MAX_ATTEMPTS) {
                     throw lacking;
                 }
@@ -379,15 +373,19 @@ public final class RestorePoint {
         try {
             return Optional.of(other)
                     .filter(folder::covers)
-                    .map(at -> new RestorePoint(
+                    .map(covered -> withoutLateEnds(
                             folder,
-                            at,
-                            Terms.EXACT,
-                            isWanted,
-                            List.of(),
-                            flushedEnds.values(),
-                            workers,
-                            memory.rest()));
+                            covered,
+                            (at, lowered) -> new RestorePoint(
+                                    folder,
+                                    at,
+                                    Terms.EXACT,
+                                    isWanted,
+                                    List.of(),
+                                    flushedEnds.values(),
+                                    lowered,
+                                    workers,
+                                    memory.rest())));
         } catch (Causes.Lacking lacking) {
             return Optional.empty();
         }
@@ -455,15 +453,19 @@ public final class RestorePoint {
             List<GroupName> ending,
             List<ArchivedEnd> flushed) {
         try {
-            RestorePoint point = new RestorePoint(
+            RestorePoint point = withoutLateEnds(
                     folder,
                     millis,
-                    terms,
-                    isWanted.or(name -> name.topic().equals(TransactionApi.TOPIC)),
-                    ending,
-                    flushed,
-                    Workers.ONE,
-                    new PlanMemory(Workers.ONE.memoryBytes()));
+                    (at, lowered) -> new RestorePoint(
+                            folder,
+                            at,
+                            terms,
+                            isWanted.or(name -> name.topic().equals(TransactionApi.TOPIC)),
+                            ending,
+                            flushed,
+                            lowered,
+                            Workers.ONE,
+                            new PlanMemory(Workers.ONE.memoryBytes())));
             // A short registry could hide the topic, or show an earlier one of its name.
             for (Loss loss : point.losses) {
                 if (loss.group().equals(GroupName.METADATA)) {

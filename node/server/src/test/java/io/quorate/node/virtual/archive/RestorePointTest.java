@@ -610,17 +610,45 @@ class RestorePointTest {
     @Test
     @DisplayName("leaves out the end of a transaction that is stamped in time, if the last receipt lacks its decision")
     void endBeyondVouchedDecision() {
+        Folder folder = withoutLastDecision(0);
+
+        for (RestorePoint point : List.of(
+                RestorePoint.find(folder, OptionalLong.empty(), RestorePoint.Workers.ONE),
+                RestorePoint.ofTopic(folder, right.topic(), folder.untilMillis(), false))) {
+            PartitionReplay replay = new PartitionReplay(
+                    cutsOf(point, right.topic()).findFirst().orElseThrow().name());
+            cutsOf(point, right.topic()).forEach(cut -> cut.forEachEntry(replay::apply));
+            assertEquals(folder.untilMillis(), point.millis());
+            assertEquals(1, replay.transactions().stableOffset(endOf(point, right)));
+        }
+    }
+
+    @Test
+    @DisplayName(
+            "is refused, and drops no record, if the coordinator has lost a decision whose end an earlier receipt covers")
+    void decisionLostAfterReceipt() {
+        Folder folder = withoutLastDecision(1);
+
+        assertThrows(
+                RecoveryRefusedException.class,
+                () -> RestorePoint.find(folder, OptionalLong.of(folder.untilMillis()), RestorePoint.Workers.ONE));
+    }
+
+    /** The folder after two transactions, as if the coordinators had vouched for the first alone in its last receipt. */
+    private Folder withoutLastDecision(int furtherReceipts) {
         TransactionalWriter writer = new TransactionalWriter(cluster, "writer");
         writer.write(right, "first=1");
         writer.commit();
         archived.awaitReceipt();
         List<ArchivedEnd> early = folder().last().getEndsList();
+        Receipt earlier = folder().receipts().get(folder().receipts().size() - 1);
         writer.write(right, "second=1");
         writer.commit();
-        archived.awaitReceipt();
+        for (int receipt = 0; receipt <= furtherReceipts; receipt++) {
+            archived.awaitReceipt();
+        }
         Folder real = folder();
         ArchiveReceipt.Builder receipt = real.last().toBuilder();
-        // The coordinators have vouched early in the round, and have archived nothing since.
         cutsOf(latest(), TransactionApi.TOPIC).toList().forEach(coordinator -> {
             long groupId = coordinator.name().groupId();
             ArchivedEnd end = early.stream()
@@ -637,17 +665,10 @@ class RestorePointTest {
                             .map(ArchivedLog.Item::name)
                             .toList());
         });
-
-        RestorePoint point = RestorePoint.find(
-                new Folder(archived.bucket, real.id(), real.receipts(), receipt.build()),
-                OptionalLong.empty(),
-                RestorePoint.Workers.ONE);
-
-        PartitionReplay replay = new PartitionReplay(
-                cutsOf(point, right.topic()).findFirst().orElseThrow().name());
-        cutsOf(point, right.topic()).forEach(cut -> cut.forEachEntry(replay::apply));
-        assertEquals(real.untilMillis(), point.millis());
-        assertEquals(1, replay.transactions().stableOffset(endOf(point, right)));
+        List<Receipt> receipts = furtherReceipts > 0
+                ? real.receipts()
+                : List.of(earlier, real.receipts().get(real.receipts().size() - 1));
+        return new Folder(archived.bucket, real.id(), receipts, receipt.build());
     }
 
     /** The folder, as if the round of its last receipt had begun at this time, and it had only one earlier receipt. */
