@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
@@ -64,6 +65,12 @@ public final class LinkTable {
     public List<StoredLinkedTopic> topicsOf(String link) {
         return topics.values().stream()
                 .filter(topic -> topic.getLink().equals(link))
+                .toList();
+    }
+
+    public List<StoredLinkedTopic> topicsNamed(Predicate<String> name) {
+        return topics.values().stream()
+                .filter(topic -> name.test(topic.getTopic()))
                 .toList();
     }
 

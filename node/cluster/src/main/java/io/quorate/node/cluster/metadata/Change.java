@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredArchive;
-import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.KafkaAddresses;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.link.LinkChange;
+import io.quorate.node.cluster.link.TopicOfLink;
 import io.quorate.node.cluster.queue.QueueChange;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.raft.log.NodeId;
@@ -271,7 +271,7 @@ public sealed interface Change {
     }
 
     /** Creates or deletes a link, or advances its topics. */
-    record Links(ChangeLinksCommand command) implements Change {
+    record Links(LinkChange change) implements Change {
         @Override
         public Kind kind() {
             return Kind.LINKS;
@@ -283,7 +283,7 @@ public sealed interface Change {
      *
      * @param change a {@link CreateTopic} or an {@link AlterTopic}
      */
-    record LinkTopic(StoredLinkedTopic linked, Change change) implements Change {
+    record LinkTopic(TopicOfLink linked, Change change) implements Change {
         @Override
         public Kind kind() {
             return Kind.LINK_TOPIC;

@@ -21,6 +21,8 @@ import io.quorate.internal.v1.RestoreTopicCommand;
 import io.quorate.internal.v1.SettlePartitionCommand;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.SettingsCodec;
+import io.quorate.node.cluster.link.LinkChange;
+import io.quorate.node.cluster.link.TopicOfLink;
 import io.quorate.node.cluster.maintenance.MaintenanceCodec;
 import io.quorate.node.cluster.queue.DefinitionCodec;
 import io.quorate.node.cluster.security.AccessCodec;
@@ -116,10 +118,12 @@ public final class MetadataCodec {
                         .setNowMs(step.nowMillis()));
             }
             case QUEUES -> command.setChangeQueues(DefinitionCodec.encode(((Change.Queues) change).change()));
-            case LINKS -> command.setChangeLinks(((Change.Links) change).command());
+            case LINKS ->
+                command.setChangeLinks(((Change.Links) change).change().command());
             case LINK_TOPIC -> {
                 Change.LinkTopic link = (Change.LinkTopic) change;
-                LinkTopicCommand.Builder fields = LinkTopicCommand.newBuilder().setLinked(link.linked());
+                LinkTopicCommand.Builder fields =
+                        LinkTopicCommand.newBuilder().setLinked(link.linked().stored());
                 yield command.setLinkTopic(
                         link.change() instanceof Change.CreateTopic create
                                 ? fields.setCreation(creation(create))
@@ -295,11 +299,11 @@ public final class MetadataCodec {
                         command.getDeleteTopic().getGroupId(),
                         endsOf(command.getDeleteTopic().getEndsList()));
             case ALTER_TOPIC -> alteration(command.getAlterTopic());
-            case CHANGE_LINKS -> new Change.Links(command.getChangeLinks());
+            case CHANGE_LINKS -> new Change.Links(new LinkChange(command.getChangeLinks()));
             case LINK_TOPIC -> {
                 LinkTopicCommand link = command.getLinkTopic();
                 yield new Change.LinkTopic(
-                        link.getLinked(),
+                        new TopicOfLink(link.getLinked()),
                         link.hasCreation() ? creation(link.getCreation()) : alteration(link.getAlteration()));
             }
             case COMMAND_NOT_SET ->

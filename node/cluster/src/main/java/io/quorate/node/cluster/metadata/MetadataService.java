@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterSettings;
@@ -9,6 +8,7 @@ import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.link.LinkChange;
 import io.quorate.node.cluster.queue.QueueChange;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.feature.Feature;
@@ -345,9 +345,9 @@ public final class MetadataService implements ReplicaListener {
     }
 
     /** Only after {@link #whenAbleToLink}, or for a link that exists. */
-    public void changeLinks(ChangeLinksCommand command, Consumer<Result<Boolean>> answer) {
+    public void changeLinks(LinkChange change, Consumer<Result<Boolean>> answer) {
         propose(
-                new Change.Links(command),
+                new Change.Links(change),
                 outcome -> answer.accept(
                         outcome instanceof Outcome.Refused refused
                                 ? new Result.Refused<>(refused.refusal())

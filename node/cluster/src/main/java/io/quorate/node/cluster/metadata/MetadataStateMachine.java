@@ -355,9 +355,7 @@ public final class MetadataStateMachine implements StateMachine {
                         .map(queue -> queue.keeping(names::contains))
                         .toList(),
                 links.all(),
-                links.topics().stream()
-                        .filter(linked -> names.contains(linked.getTopic()))
-                        .toList());
+                links.topicsNamed(names::contains));
     }
 
     @Override
@@ -421,7 +419,7 @@ public final class MetadataStateMachine implements StateMachine {
             case RESTORE_TOPIC -> topicRules.restoreTopic((Change.RestoreTopic) change);
             case ALTER_TOPIC -> topicRules.alter((Change.AlterTopic) change, false);
             case LINK_TOPIC -> topicRules.linkTopic((Change.LinkTopic) change);
-            case LINKS -> topicRules.changeLinks(((Change.Links) change).command());
+            case LINKS -> topicRules.changeLinks(((Change.Links) change).change());
             case DELETE_TOPIC -> topicRules.delete((Change.DeleteTopic) change);
         };
     }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterSettings;
 import io.quorate.node.api.InternalTopic;
@@ -11,6 +10,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.SettingType;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.link.TopicOfLink;
 import io.quorate.node.cluster.metadata.NamespaceShares.Size;
 import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.namespace.TopicDefaults;
@@ -74,7 +74,7 @@ public final class TopicChanges {
     }
 
     /** The same requests, made by the link that copies this topic. Only for its creation and its alterations. */
-    public TopicChanges byLink(StoredLinkedTopic linked) {
+    public TopicChanges byLink(TopicOfLink linked) {
         return new TopicChanges(
                 registry,
                 reconciler,

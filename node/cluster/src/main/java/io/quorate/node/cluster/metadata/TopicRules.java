@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.link.LinkChange;
 import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.metadata.NamespaceShares.Size;
 import io.quorate.node.feature.Feature;
@@ -76,24 +76,23 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
     Outcome linkTopic(Change.LinkTopic change) {
         LinkTable links = registry.links();
         if (change.change() instanceof Change.AlterTopic alter) {
-            return links.whyNotAltered(change.linked())
+            return change.linked()
+                    .whyNotAltered(links)
                     .<Outcome>map(Outcome.Refused::new)
                     .orElseGet(() -> alter(alter, true));
         }
-        Outcome outcome = links.whyNotAttached(change.linked())
+        Outcome outcome = change.linked()
+                .whyNotAttached(links)
                 .<Outcome>map(Outcome.Refused::new)
                 .orElseGet(() -> create((Change.CreateTopic) change.change(), List.of()));
         if (outcome instanceof Outcome.TopicChanged created) {
-            links.attach(change.linked().toBuilder()
-                    .setGroupId(created.topic().firstGroupId())
-                    .build());
+            change.linked().attach(links, created.topic().firstGroupId());
         }
         return outcome;
     }
 
-    Outcome changeLinks(ChangeLinksCommand command) {
-        return registry.links()
-                .apply(command)
+    Outcome changeLinks(LinkChange change) {
+        return change.applyTo(registry.links())
                 .<Outcome>map(Outcome.Refused::new)
                 .orElseGet(Outcome.LinksChanged::new);
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/** What may callers ask of links? Read {@link io.quorate.node.links.api.LinkApi}. */
+/** Which rights do the calls of links need? Read {@link io.quorate.node.links.api.LinkActions}. */
 @NullMarked
 package io.quorate.node.links.api;
 

@@ -8,6 +8,7 @@ import io.quorate.internal.v1.StoredLinkedTopic.Stage;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.link.LinkChange;
 import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.groups.api.CopiedOffsets;
@@ -221,7 +222,7 @@ public final class LinkLeader {
         }
         ChangeLinksCommand.Builder command = ChangeLinksCommand.newBuilder();
         command.getAdvanceBuilder().addAllTopics(topics).setPromotedLink(isWhole ? created.getName() : "");
-        node.metadata().changeLinks(command.build(), noting(result -> {}, then));
+        node.metadata().changeLinks(new LinkChange(command.build()), noting(result -> {}, then));
     }
 
     void after(long millis, Runnable then) {

@@ -9,6 +9,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.node.cluster.link.TopicOfLink;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicChanges;
 import io.quorate.node.cluster.metadata.TopicState;
@@ -162,7 +163,8 @@ record TopicSync(NodeContext node, Source source) {
                     .setStage(Stage.STAGE_COPYING)
                     .setCompleteMs(node.time().millis())
                     .build();
-            changes.byLink(first).createTopic(topic.name(), partitions, 0, List.of(), settings, answer);
+            changes.byLink(new TopicOfLink(first))
+                    .createTopic(topic.name(), partitions, 0, List.of(), settings, answer);
             return true;
         }
         // The settings of another topic with this name could delete the records that a halted copy keeps.
@@ -173,7 +175,8 @@ record TopicSync(NodeContext node, Source source) {
             return false;
         }
         int grown = partitions > state.partitions().size() ? partitions : 0;
-        changes.byLink(linked).alterTopic(topic.name(), linked.getGroupId(), settings, grown, 0, List.of(), answer);
+        changes.byLink(new TopicOfLink(linked))
+                .alterTopic(topic.name(), linked.getGroupId(), settings, grown, 0, List.of(), answer);
         return true;
     }
 }

@@ -2,7 +2,7 @@
 package io.quorate.node.links.rpc;
 
 import io.grpc.stub.StreamObserver;
-import io.quorate.node.links.api.LinkApi;
+import io.quorate.node.links.service.LinkApi;
 import io.quorate.node.protocol.rpc.Answers;
 import io.quorate.v1.CreateLinkRequest;
 import io.quorate.v1.CreateLinkResponse;

@@ -6,8 +6,8 @@ import io.quorate.internal.v1.StoredLink;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.link.LinkChange;
 import io.quorate.node.cluster.service.NodeContext;
-import io.quorate.node.links.api.LinkApi;
 import io.quorate.node.links.control.LinkLeader;
 import io.quorate.node.links.control.LinkPlan;
 import io.quorate.node.links.source.LinkSources;
@@ -78,9 +78,9 @@ final class LinkRequests implements LinkApi {
                             } else {
                                 node.metadata()
                                         .changeLinks(
-                                                ChangeLinksCommand.newBuilder()
+                                                new LinkChange(ChangeLinksCommand.newBuilder()
                                                         .setCreate(planned)
-                                                        .build(),
+                                                        .build()),
                                                 created -> answer.accept(created.map(done -> plan.toBuilder()
                                                         .setCreated(true)
                                                         .build())));
@@ -159,9 +159,9 @@ final class LinkRequests implements LinkApi {
     public void delete(DeleteLinkRequest request, Consumer<Result<Boolean>> answer) {
         whenLeading(answer, () -> node.metadata()
                 .changeLinks(
-                        ChangeLinksCommand.newBuilder()
+                        new LinkChange(ChangeLinksCommand.newBuilder()
                                 .setDelete(request.getLink())
-                                .build(),
+                                .build()),
                         result -> answer.accept(
                                 result.isRefusedAs(Reason.UNKNOWN_LINK) ? new Result.Ok<>(false) : result)));
     }

@@ -12,7 +12,6 @@ import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.cluster.service.NodeService;
 import io.quorate.node.groups.api.CopiedOffsets;
-import io.quorate.node.links.api.LinkApi;
 import io.quorate.node.links.control.Copies;
 import io.quorate.node.links.control.LinkLeader;
 import io.quorate.node.links.copy.FetchRoom;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.links.api.LinkApi;
+import io.quorate.node.links.service.LinkApi;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.links.ModelSource.Kind;

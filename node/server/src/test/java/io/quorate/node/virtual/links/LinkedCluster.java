@@ -14,7 +14,7 @@ import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.groups.api.GroupOffsets;
-import io.quorate.node.links.api.LinkApi;
+import io.quorate.node.links.service.LinkApi;
 import io.quorate.node.server.features.Plugins;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.links.api;
+package io.quorate.node.links.service;
 
 import io.quorate.node.api.Result;
 import io.quorate.node.door.access.Grant;

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.link;
+
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.api.Refusal;
+import java.util.Optional;
+
+/** A link's part in the creation or alteration of a topic. Only this package and the codec read the message. */
+public record TopicOfLink(StoredLinkedTopic stored) {
+    public Optional<Refusal> whyNotAttached(LinkTable links) {
+        return links.whyNotAttached(stored);
+    }
+
+    public Optional<Refusal> whyNotAltered(LinkTable links) {
+        return links.whyNotAltered(stored);
+    }
+
+    /** @param groupId that of the new topic's first partition */
+    public void attach(LinkTable links, long groupId) {
+        links.attach(stored.toBuilder().setGroupId(groupId).build());
+    }
+}
