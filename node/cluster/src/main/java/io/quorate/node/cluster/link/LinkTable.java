@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
@@ -178,7 +179,7 @@ public final class LinkTable {
         Set<String> promoted = wanted.stream()
                 .filter(next -> !isCopied(next))
                 .map(StoredLinkedTopic::getTopic)
-                .collect(Collectors.toSet());
+                .collect(Collectors.toCollection(TreeSet::new));
         for (StoredLinkedTopic known : topicsOf(promotedLink)) {
             if (isCopied(known) && !promoted.contains(known.getTopic())) {
                 return refused("the link has got topic \"" + known.getTopic() + "\" meanwhile");
