@@ -20,10 +20,12 @@ import io.quorate.internal.v1.RecoveryPlan;
 import io.quorate.internal.v1.RelayedGroupRequest;
 import io.quorate.internal.v1.ShareProgressRequest;
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.TransactionalId;
 import io.quorate.internal.v1.UsageReport;
 import io.quorate.internal.v1.WorkQuestion;
 import io.quorate.v1.AppendRequest;
+import io.quorate.v1.CreateLinkRequest;
 import io.quorate.v1.DescribeClusterRequest;
 import io.quorate.v1.ErrorReason;
 import io.quorate.v1.FindCoordinatorRequest;
@@ -80,6 +82,8 @@ class ReleasedProtocolTest {
             ChangeQueuesCommand.getDescriptor().getFile(),
             WorkQuestion.getDescriptor().getFile(),
             ShareProgressRequest.getDescriptor().getFile(),
+            CreateLinkRequest.getDescriptor().getFile(),
+            StoredLink.getDescriptor().getFile(),
             KnownPeers.getDescriptor().getFile());
 
     private static TreeSet<String> known() {

@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.KafkaAddresses;
@@ -17,6 +19,8 @@ import io.quorate.node.api.QueueSettings;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.link.LinkChange;
+import io.quorate.node.cluster.link.TopicOfLink;
 import io.quorate.node.cluster.queue.QueueChange;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.feature.Feature;
@@ -71,7 +75,14 @@ class MetadataStateMachineTest {
     }
 
     static List<Change> changes() {
+        TopicOfLink linked = new TopicOfLink(
+                StoredLinkedTopic.newBuilder().setTopic("orders").setLink("old").build());
         return List.of(
+                new Change.Links(new LinkChange(
+                        ChangeLinksCommand.newBuilder().setDelete("old").build())),
+                new Change.LinkTopic(linked, new Change.CreateTopic("orders", 3, TopicSettings.DEFAULT, placements(2))),
+                new Change.LinkTopic(
+                        linked, new Change.AlterTopic("orders", 7, TopicSettings.Change.NONE, 2, placements(1), 0)),
                 new Change.Queues(new QueueChange.Define(
                         "q", 0, QueueSettings.DEFAULT, List.of("a"), List.of(new QueueChange.Start(1, 2, 3)))),
                 new Change.Queues(new QueueChange.Resize(9, List.of(new QueueChange.Wish("q", 1, 2, 3, 4)))),
