@@ -92,7 +92,7 @@ public final class GroupRefusals {
         return of(
                         Reason.TOPIC_LINKED,
                         group.name(),
-                        "has offsets that a link still copies; send again, or end the wait with 'quorate link promote'")
+                        "has offsets that a link still copies; send again. 'quorate link promote' ends the copy for good")
                 .retryAfter(HELD_RETRY_MILLIS);
     }
 

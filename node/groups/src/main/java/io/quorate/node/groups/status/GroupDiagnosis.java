@@ -221,7 +221,7 @@ public final class GroupDiagnosis {
         Optional<String> held = trouble();
         if (held.isPresent()) {
             // Only a link gives trouble to a group without members. Its consumers still work at the source.
-            add(waiting, Cause.NO_MEMBERS, Severity.INFO, held.get(), "`quorate link promote` ends the wait");
+            add(waiting, Cause.NO_MEMBERS, Severity.INFO, held.get(), "`quorate link promote` ends the copy for good");
             return;
         }
         // A group may also be used by a job that runs now and then, or that commits without joining.

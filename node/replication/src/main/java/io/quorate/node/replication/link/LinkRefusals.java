@@ -21,7 +21,7 @@ public final class LinkRefusals {
         return Refusal.of(
                         Reason.TOPIC_LINKED,
                         "a link copies " + group.label() + " from another cluster, and only the link may change it;"
-                                + " wait until quorate link promote has ended the copy")
+                                + " wait until quorate link promote ends the copy for good")
                 .with("topic", group.topic())
                 .retryAfter(LINKED_RETRY_MILLIS);
     }
@@ -41,7 +41,7 @@ public final class LinkRefusals {
         return Refusal.of(
                 Reason.CHANGE_REFUSED,
                 "a link copies " + group.label() + ", so its source may still have the lost records; delete the topic"
-                        + " so that the link copies it anew, or promote it first with quorate link promote");
+                        + " so that the link copies it anew, or first run quorate link promote, which ends the copy for good");
     }
 
     public static Refusal notEnabled() {
