@@ -17,6 +17,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
@@ -64,6 +66,12 @@ public final class LinkTable {
     public List<StoredLinkedTopic> topicsOf(String link) {
         return topics.values().stream()
                 .filter(topic -> topic.getLink().equals(link))
+                .toList();
+    }
+
+    public List<StoredLinkedTopic> topicsNamed(Predicate<String> name) {
+        return topics.values().stream()
+                .filter(topic -> name.test(topic.getTopic()))
                 .toList();
     }
 
@@ -171,7 +179,7 @@ public final class LinkTable {
         Set<String> promoted = wanted.stream()
                 .filter(next -> !isCopied(next))
                 .map(StoredLinkedTopic::getTopic)
-                .collect(Collectors.toSet());
+                .collect(Collectors.toCollection(TreeSet::new));
         for (StoredLinkedTopic known : topicsOf(promotedLink)) {
             if (isCopied(known) && !promoted.contains(known.getTopic())) {
                 return refused("the link has got topic \"" + known.getTopic() + "\" meanwhile");
