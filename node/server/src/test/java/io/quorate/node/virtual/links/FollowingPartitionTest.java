@@ -181,6 +181,8 @@ class FollowingPartitionTest {
             cluster.await("an answer", answer::isThere);
             return answer.refusal().message();
         };
+        // The registry decides, and it has no link in this test.
+        cluster.all().forEach(node -> node.sources().node().factory().findLinksIn(copied.name::equals));
         assertTrue(refusal.get().contains("copies it anew"));
 
         cluster.all().forEach(node -> node.sources().node().factory().findLinksIn(partition -> false));
