@@ -16,6 +16,8 @@ import io.quorate.node.groups.state.Command;
 import io.quorate.node.replication.group.GroupName;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Sends and answers the questions of {@link CopyRequests}. */
@@ -112,19 +114,23 @@ final class CopyCodec {
                 .filter(known -> known.name().equals(outcome.getReason()))
                 .findFirst()
                 .orElse(Reason.INTERNAL);
-        return new Result.Refused<>(
-                new Refusal(reason, outcome.getMessage(), outcome.getMetadataMap(), outcome.getRetryAfterMs()));
+        Map<String, String> metadata = new TreeMap<>();
+        outcome.getMetadataList().forEach(detail -> metadata.put(detail.getKey(), detail.getValue()));
+        return new Result.Refused<>(new Refusal(reason, outcome.getMessage(), metadata, outcome.getRetryAfterMs()));
     }
 
     private static CopyGroupsResponse encode(List<Result<Boolean>> results) {
         CopyGroupsResponse.Builder response = CopyGroupsResponse.newBuilder();
         for (Result<Boolean> result : results) {
             CopyGroupsResponse.Outcome.Builder outcome = response.addOutcomesBuilder();
-            result.ifOkOrElse(
-                    stored -> {}, refusal -> outcome.setReason(refusal.reason().name())
-                            .setMessage(refusal.message())
-                            .putAllMetadata(refusal.metadata())
-                            .setRetryAfterMs(refusal.retryAfterMillis()));
+            result.ifOkOrElse(stored -> {}, refusal -> {
+                outcome.setReason(refusal.reason().name())
+                        .setMessage(refusal.message())
+                        .setRetryAfterMs(refusal.retryAfterMillis());
+                refusal.metadata()
+                        .forEach((key, value) ->
+                                outcome.addMetadataBuilder().setKey(key).setValue(value));
+            });
         }
         return response.build();
     }
