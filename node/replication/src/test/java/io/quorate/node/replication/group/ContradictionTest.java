@@ -17,7 +17,7 @@ class ContradictionTest {
             new RaftEvent.HistoryContradicted(termAfter(1), new NodeId(1), new EntryId(termAfter(0), 5), "a repair"));
 
     private static long termAfter(int breaks) {
-        return 2 * breaks * Breaks.JUMP + 1;
+        return 2L * breaks * Breaks.JUMP + 1;
     }
 
     @ParameterizedTest(name = "the log ends after {0} breaks, hidden: {1}; the member has had {2}: {3}")
