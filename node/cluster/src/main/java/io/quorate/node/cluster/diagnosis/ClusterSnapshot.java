@@ -551,10 +551,16 @@ public record ClusterSnapshot(
                     .min();
         }
 
+        /** A candidate whose disk hangs cannot store its generation. So it asks for no vote, and the former leader goes on. */
+        private static Claim claimOf(DescribeClusterResponse answer, long generation, int leaderId) {
+            return leaderId == 0 && answer.getDisk().getStalled() ? NO_CLAIM : new Claim(generation, leaderId);
+        }
+
         private Claim metadataClaim() {
             Claim best = NO_CLAIM;
             for (DescribeClusterResponse answer : answers) {
-                Claim claim = new Claim(
+                Claim claim = claimOf(
+                        answer,
                         answer.getMetadata().getGeneration(),
                         answer.getMetadata().getLeaderId());
                 best = claim.beats(best) ? claim : best;
@@ -576,7 +582,7 @@ public record ClusterSnapshot(
                     Map<Integer, Partition> ofTopic = known.computeIfAbsent(topic.getName(), name -> new TreeMap<>());
                     for (Partition partition : topic.getPartitionsList()) {
                         ofTopic.putIfAbsent(partition.getPartition(), partition);
-                        Claim claim = new Claim(partition.getGeneration(), partition.getLeaderId());
+                        Claim claim = claimOf(answer, partition.getGeneration(), partition.getLeaderId());
                         claims.merge(partition.getGroupId(), claim, Claim::better);
                     }
                 }

@@ -459,6 +459,21 @@ class StatusReportTest {
     }
 
     @Test
+    @DisplayName("believes in the leader, although a node whose disk hangs is a candidate in a later generation")
+    void stalledCandidate() {
+        cluster(1);
+        view(2).getDiskBuilder().setStalled(true).setPendingMs(900);
+        view(2).getMetadataBuilder().setGeneration(1_000).setLeaderId(0);
+        view(2).addTopics(view(1).getTopics(0))
+                .getTopicsBuilder(0)
+                .getPartitionsBuilder(0)
+                .setGeneration(1_000)
+                .setLeaderId(0);
+
+        assertEquals(Health.HEALTH_DEGRADED, status().getHealth());
+    }
+
+    @Test
     @DisplayName("does not claim that all replicas of a partition are there while one node has not reported")
     void explainsWhatIsUnknown() {
         cluster(1);
