@@ -53,7 +53,8 @@ public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> r
                     : report.filter(found -> !found.trouble().isEmpty())
                             .map(found -> found.trouble()
                                     + (found.isHalted()
-                                            ? "; delete the topic here to copy it anew, or promote it with --accept-differences"
+                                            ? "; promote the topic with --accept-differences, or delete it here to copy it anew,"
+                                                    + " which loses the records that the source lacks"
                                             : ""));
         }
     }

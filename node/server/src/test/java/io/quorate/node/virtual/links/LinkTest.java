@@ -298,6 +298,7 @@ class LinkTest {
     private void awaitHalt(String trouble) {
         LinkDescription link = linked.await("the halt", now -> stateOf(now, "orders") == State.STATE_HALTED);
         assertHas(link.getTroublesList().toString(), trouble);
+        assertHas(link.getTroublesList().toString(), "loses the records that the source lacks");
     }
 
     @Test
