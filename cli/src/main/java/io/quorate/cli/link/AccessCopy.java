@@ -22,7 +22,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What this cluster lacks of a source's users, rules and quotas. It removes nothing. */
+/** The users, rules and quotas of a source that this cluster lacks. It removes nothing. */
 final class AccessCopy {
     /** The limit of one request. */
     private static final int MAX_RULES = 500;

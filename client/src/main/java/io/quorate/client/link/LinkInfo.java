@@ -124,7 +124,7 @@ public final class LinkInfo {
         return copiedUntil;
     }
 
-    /** What an operator must look at. Each names its cure. */
+    /** The problems that an operator must look at. Each names its cure. */
     public List<String> troubles() {
         return troubles;
     }

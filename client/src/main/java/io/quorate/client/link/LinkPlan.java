@@ -3,7 +3,7 @@ package io.quorate.client.link;
 
 import java.util.List;
 
-/** What a new link copies, and what stands in its way. */
+/** The topics that a new link copies, and the problems that stand in its way. */
 public final class LinkPlan {
     /** A topic of the source. */
     public static final class Topic {
@@ -76,7 +76,7 @@ public final class LinkPlan {
         return problems;
     }
 
-    /** What will differ from the source. */
+    /** The ways in which the copy will differ from the source. */
     public List<String> warnings() {
         return warnings;
     }

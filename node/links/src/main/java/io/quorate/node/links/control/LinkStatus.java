@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What the registry's leader has last seen of one link, and its description. Event loop only. */
+/** Describes one link as the registry's leader has last seen it. Event loop only. */
 final class LinkStatus {
     static final String MISSED = "the source has deleted records before they were copied";
 

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the leader of a linked partition tells the registry's leader. The message {@link CopyReport} describes the fields.
+ * The report of a linked partition's leader to the registry's leader. The message {@link CopyReport} describes the fields.
  *
  * @param trouble empty if there is none
  */

@@ -2,7 +2,7 @@
 package io.quorate.node.replication.link;
 
 /**
- * What a partition's log says about the link that copies it.
+ * The state of a link in the log of a partition that it copies.
  *
  * @param number names the attachment of the topic to its link, and rises with each; 0 if there has been none
  * @param sourceTopicId the id of the topic at the source; empty if the source has no ids
