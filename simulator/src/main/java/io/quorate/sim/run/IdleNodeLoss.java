@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Checks that idle groups notice a lost leader. Once all groups are idle, one node crashes or freezes, and no client
@@ -106,8 +107,7 @@ final class IdleNodeLoss {
                 continue;
             }
             leadersIn(api.get().view()).forEach((groupId, leader) -> {
-                if (hasMajorityWithout(groupId, lost.id())
-                        && (leader == 0 || leader == lost.id().value())) {
+                if ((leader == 0 || leader == lost.id().value()) && hasMajorityWithout(groupId, lost.id())) {
                     missing.add(node.id() + " knows no new leader of group " + groupId);
                 }
             });
@@ -129,8 +129,16 @@ final class IdleNodeLoss {
     private boolean hasMajorityWithout(long groupId, NodeId lost) {
         List<NodeId> replicas = checker.replicas(groupId);
         long left = replicas.stream()
-                .filter(replica -> !MemberId.node(replica).equals(lost))
+                .map(MemberId::node)
+                .filter(node -> !node.equals(lost) && !isQuarantined(groupId, node))
                 .count();
         return left > replicas.size() / 2;
+    }
+
+    /** The scrub may find old rot only now. A quarantined replica does not vote, and its repair may need the lost node. */
+    private boolean isQuarantined(long groupId, NodeId node) {
+        return nodes.get(node.value() - 1).api().map(NodeApi::view).stream()
+                .flatMap(view -> Stream.concat(Stream.of(view.metadata()), view.localGroups().stream()))
+                .anyMatch(group -> group.groupId() == groupId && group.role() == ClusterView.ReplicaRole.QUARANTINED);
     }
 }
