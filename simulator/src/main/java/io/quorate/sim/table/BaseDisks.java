@@ -148,11 +148,14 @@ final class BaseDisks {
     }
 
     /**
-     * All replicas must come to the same base, and no disk may keep other packs.
+     * All replicas must come to the same intact base, and no disk may keep other packs.
      *
      * @param erases whether every replaced value must leave every file
      */
     Optional<String> whyUnsettled(boolean erases) {
+        if (replicas().stream().anyMatch(this::hasDamagedBase)) {
+            return Optional.of("group " + groupId + " has a damaged base");
+        }
         if (settledAt == oracle.nextOffset()) {
             return Optional.empty();
         }
