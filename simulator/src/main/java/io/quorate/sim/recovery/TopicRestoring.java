@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.recovery;
 
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.archive.api.RestoreApi;
@@ -10,9 +11,12 @@ import io.quorate.node.replication.group.GroupName;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.machine.UncheckedNode;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** The operator restores a topic under another name, while nodes die and the bucket fails. */
 final class TopicRestoring {
@@ -27,6 +31,9 @@ final class TopicRestoring {
     /** The time of a node is at most this far ahead. */
     private static final int SKEW_MILLIS = 1_000;
 
+    private static final Pattern NEWEST_NAMESAKE =
+            Pattern.compile("has several topics \\S+ add --at (\\S+) for the one that was deleted then");
+
     private final UncheckedCluster cluster;
     private final Faults faults;
     private final ClusterClients clients;
@@ -35,6 +42,9 @@ final class TopicRestoring {
     private final ClusterClients.Promises promised;
     private final String name;
     private boolean isDone;
+
+    /** 0 until a refusal asks for a time. */
+    private long atMillis;
 
     TopicRestoring(UncheckedCluster cluster, ClusterClients clients, Faults faults, String topic) {
         this.cluster = cluster;
@@ -73,8 +83,7 @@ final class TopicRestoring {
 
     /** @param kills how many nodes may die meanwhile */
     void restore(int kills, Runnable beforeEachRequest) {
-        TopicRestore.Request request = new TopicRestore.Request(topic, name, 0, TopicSettings.Change.NONE, false);
-        cluster.note(0, "> " + request);
+        cluster.note(0, "> " + request());
         List<UncheckedNode> victims =
                 new ArrayList<>(cluster.some(Math.min(kills, cluster.up().size()), cluster.up()));
         cluster.await("the restore of " + name, () -> {
@@ -86,13 +95,26 @@ final class TopicRestoring {
             cluster.atLeaders(GroupName.METADATA.groupId(), node -> node.service(RestoreApi.class)
                     .ifOkOrElse(
                             restores -> restores.restoreTopic(
-                                    request,
+                                    request(),
                                     answer -> answer.ifOkOrElse(
                                             restore -> isDone |= restore.stage() == TopicRestore.Stage.DONE,
-                                            refusal -> cluster.note(0, "  refused: " + refusal))),
-                            refusal -> cluster.note(0, "  refused: " + refusal)));
+                                            this::onRefused)),
+                            this::onRefused));
             return isDone;
         });
+    }
+
+    private TopicRestore.Request request() {
+        return new TopicRestore.Request(topic, name, atMillis, TopicSettings.Change.NONE, false);
+    }
+
+    /** The owner of a queue creates its deleted topic of dead letters again. The operator then chooses the last one. */
+    private void onRefused(Refusal refusal) {
+        cluster.note(0, "  refused: " + refusal);
+        Matcher choice = NEWEST_NAMESAKE.matcher(refusal.message());
+        if (choice.find()) {
+            atMillis = Instant.parse(choice.group(1)).toEpochMilli();
+        }
     }
 
     /** Gives the new topic to the clients. Each replica must serve all that the source had acknowledged. */
