@@ -244,6 +244,14 @@ public final class RaftCore {
         }
     }
 
+    /** Adopts the newer term of a member that cannot show it in a message of Raft, because its log is damaged. */
+    public void learnTerm(NodeId member, long term) {
+        if (core.isPeer(member) && term > term() && TermLimits.isPlausible(term, term())) {
+            core.wake(WakeReason.MESSAGE, Optional.of(member));
+            core.becomeFollower(term, Optional.empty(), FollowerCause.NEWER_TERM, member + " is in term " + term);
+        }
+    }
+
     /** The disk does nothing at all. This time must not count as the time that the disk needs to write a vote. */
     public void diskHangs() {
         core.pace().hangs();

@@ -24,6 +24,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.AppendAccepted;
 import io.quorate.raft.message.HeartbeatResponse;
 import io.quorate.raft.message.PreVoteRequest;
@@ -235,6 +236,22 @@ class StepDownTest {
 
         assertEquals(term + 1, alone.term());
         assertEquals(RaftCore.Role.LEADER, oneOfThree.role());
+    }
+
+    @Test
+    @DisplayName("a leader adopts the term that a damaged member has, but not an older, implausible or foreign one")
+    void learnsTerm() {
+        RaftCore leader = leader(CONFIG, 3);
+        long term = leader.term();
+
+        leader.learnTerm(N2, term);
+        leader.learnTerm(N2, term + TermLimits.MAX_STEP + 1);
+        leader.learnTerm(new NodeId(4), term + 1);
+        assertEquals(RaftCore.Role.LEADER, leader.role());
+
+        leader.learnTerm(N2, term + 1_000);
+        assertEquals(RaftCore.Role.FOLLOWER, leader.role());
+        assertEquals(term + 1_000, leader.term());
     }
 
     @Test

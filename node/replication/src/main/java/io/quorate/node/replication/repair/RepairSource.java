@@ -145,6 +145,13 @@ final class RepairSource {
                 || core.transferTarget().isPresent()) {
             return;
         }
+        if (term > core.term()) {
+            // An adoption raises the peer's term by more than elections can make up.
+            core.membership().others(core.self()).stream()
+                    .filter(member -> MemberId.node(member).equals(from))
+                    .forEach(member -> replica.learnTerm(member, term));
+            return;
+        }
         String reason = "node " + from.value() + " needs a new generation to repair its log";
         if (core.membership().isOnlyVoter(core.self())) {
             replica.renewTerm(reason);

@@ -421,6 +421,12 @@ public final class Replica implements GroupCommit.Target, TailBudget.Tail {
         markDirty();
     }
 
+    /** See {@link RaftCore#learnTerm}. */
+    public void learnTerm(NodeId member, long term) {
+        run(() -> core.learnTerm(member, term));
+        markDirty();
+    }
+
     /** Stops the replica, and closes the log after the queued writes. {@code onClosed} runs on the event loop. */
     public void stop(Runnable onClosed) {
         health.onStopped();

@@ -130,6 +130,10 @@ class RepairTest {
 
     private static void killAndDamageEnd(VirtualNode node, long group) {
         node.kill();
+        damageEnd(node, group);
+    }
+
+    private static void damageEnd(VirtualNode node, long group) {
         Path last = segments(node, group).get(segments(node, group).size() - 1);
         node.disk().corrupt(last, lastByte(node.disk(), last), 1);
     }
@@ -199,6 +203,26 @@ class RepairTest {
         cluster.await("the replica has caught up", () -> marks(node, orders).highWatermark() == BATCHES);
         assertEquals(readLocally(cluster.leader(orders)), readLocally(node));
         assertTrue(marks(node, orders).generation() > generation);
+    }
+
+    @Test
+    @DisplayName("the group learns the generation of a damaged replica, although an adoption has raised it by millions")
+    void adoptedAndDamaged() {
+        fill();
+        VirtualNode node = cluster.follower(orders);
+        node.kill();
+        node.adopt();
+        damageEnd(node, 1);
+
+        node.start();
+        cluster.await(
+                "the node opens its logs",
+                () -> !node.api().view().localGroups().isEmpty());
+        assertEquals(ReplicaRole.QUARANTINED, view(node, 1).role());
+        awaitRepaired(node, 1);
+
+        cluster.await("the replica follows the leader", () -> view(node, 1).leaderId() != 0);
+        assertEquals(readLocally(cluster.leader(orders)), readLocally(node));
     }
 
     @ParameterizedTest(name = "it is a learner, and not a dead voter: {0}")
