@@ -71,7 +71,8 @@ public interface OffsetApi {
      * It checks the sender only if that is a member. Lag exporters fetch too, so a fetch does not keep the group alive.
      * Any node passes the request on to the coordinator, if it can reach that one.
      *
-     * @param topics empty for all topics
+     * @param topics empty for all topics. While a link holds the group, a request that names topics is refused as TOPIC_LINKED,
+     *     because a consumer would start at an old offset
      */
     void fetch(String group, Sender sender, Optional<Set<String>> topics, Consumer<Result<Stable>> answer);
 

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -121,6 +122,10 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
         return machine.group(name);
     }
 
+    public boolean hasHeldGroups() {
+        return machine.usage().hasHeldGroups();
+    }
+
     /** Like {@link #group}, for those whose names come after this one, in order. */
     public Collection<Group> groupsAfter(String name) {
         return machine.groupsAfter(name);
@@ -176,17 +181,26 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
 
     /** See {@link OffsetApi#fetch}. */
     public void fetch(
-            String name, OffsetApi.Sender sender, Predicate<String> topics, Consumer<Result<OffsetApi.Stable>> answer) {
+            String name,
+            OffsetApi.Sender sender,
+            Optional<Set<String>> topics,
+            Consumer<Result<OffsetApi.Stable>> answer) {
         read(confirmed -> offsetsOf(name, sender, topics), answer);
     }
 
-    private Result<OffsetApi.Stable> offsetsOf(String name, OffsetApi.Sender sender, Predicate<String> topics) {
+    private Result<OffsetApi.Stable> offsetsOf(String name, OffsetApi.Sender sender, Optional<Set<String>> named) {
         Optional<Group> group = machine.group(name);
         Optional<Refusal> fenced =
                 sender.isMember() ? group.flatMap(found -> EpochRules.whyNoMember(found, sender)) : Optional.empty();
         if (fenced.isPresent()) {
             return new Result.Refused<>(fenced.get());
         }
+        // Many consumers do not ask for stable offsets. They all name their topics, which a listing of the group does
+        // not.
+        if (named.isPresent() && group.filter(Group::isHeld).isPresent()) {
+            return new Result.Refused<>(GroupRefusals.held(group.orElseThrow()));
+        }
+        Predicate<String> topics = topic -> named.isEmpty() || named.get().contains(topic);
         List<OffsetApi.Offset> offsets = new ArrayList<>();
         group.ifPresent(found -> found.offsets().forEach((id, stored) -> catalog.name(id)
                 .filter(partition -> topics.test(partition.topic()))

@@ -46,6 +46,9 @@ final class LinkHold {
 
     /** Ends the hold of groups that nobody asks for too, so that they can expire. */
     void housekeep(Coordinator coordinator) {
+        if (!coordinator.hasHeldGroups()) {
+            return;
+        }
         coordinator.walk(
                 group -> {
                     if (isDue(group)) {

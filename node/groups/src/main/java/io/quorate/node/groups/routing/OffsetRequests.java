@@ -27,7 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /** Checks the requests of {@link OffsetApi}, and takes them to the coordinator. Event loop only. */
 record OffsetRequests(GroupRequests requests, Coordinators coordinators, TopicCatalog catalog, OffsetRewind rewind)
@@ -133,12 +132,11 @@ record OffsetRequests(GroupRequests requests, Coordinators coordinators, TopicCa
     }
 
     private Attempts.Step<Stable> fetchStep(String group, Sender sender, Optional<Set<String>> topics) {
-        Predicate<String> wanted = topic -> topics.isEmpty() || topics.get().contains(topic);
         Attempts.Step<Stable> step = requests.withCurrentTopics(
                 group,
                 false,
                 (coordinator, done) -> rewind.beforeRead(
-                        coordinator, group, done, () -> coordinator.fetch(group, sender, wanted, done)));
+                        coordinator, group, done, () -> coordinator.fetch(group, sender, topics, done)));
         return done -> step.run(result -> done.accept(
                 result.isRefusedAs(Reason.UNKNOWN_GROUP) ? new Result.Ok<>(new Stable(List.of(), List.of())) : result));
     }

@@ -65,7 +65,7 @@ final class CopyRules {
         copy.dropped().forEach(group::dropOffset);
         OffsetRules.store(group, offsets, 0, timeMillis);
         group.stamp = Optional.of(copy.stamp());
-        group.isHeld = true;
+        group.setHeld(true);
         return Effect.unchanged(group);
     }
 
@@ -74,7 +74,7 @@ final class CopyRules {
         if (!group.partitionIds().allMatch(unlinked::contains)) {
             return new Result.Refused<>(GroupRefusals.overtaken(group));
         }
-        group.isHeld = false;
+        group.setHeld(false);
         return Effect.unchanged(group);
     }
 }

@@ -78,7 +78,7 @@ public final class Group {
     Optional<Stamp> stamp = Optional.empty();
 
     /** Only a group with a stamp can be held. */
-    boolean isHeld;
+    private boolean isHeld;
 
     Group(String name, long generation, Usage usage) {
         this.name = name;
@@ -322,6 +322,11 @@ public final class Group {
         dropOffset(partition);
     }
 
+    void setHeld(boolean held) {
+        usage.heldGroups += Boolean.compare(held, isHeld);
+        isHeld = held;
+    }
+
     void dropOffset(long partition) {
         change(partition, null);
     }
@@ -331,6 +336,7 @@ public final class Group {
         List.copyOf(owners.keySet()).forEach(this::free);
         List.copyOf(staged.keySet()).forEach(partition -> setStaged(partition, List.of()));
         setOffsets(new OffsetTable());
+        setHeld(false);
         List.copyOf(members.values()).forEach(this::remove);
     }
 

@@ -140,7 +140,7 @@ public final class GroupStateMachine implements StateMachine {
             group = new Group(command.group(), retiredGeneration + 1, usage);
         }
         boolean isUse = CopyRules.isUseByClient(command);
-        if (isUse && group.isHeld) {
+        if (isUse && group.isHeld()) {
             return new Result.Refused<>(GroupRefusals.held(group));
         }
         if (command instanceof Command.Copy && !isNew && group.stamp.isEmpty()) {
@@ -272,7 +272,7 @@ public final class GroupStateMachine implements StateMachine {
             }
             case EXPIRE -> {
                 Command.Expire expire = (Command.Expire) command;
-                yield expire.usedMillis() == group.usedMillis && !group.isHeld
+                yield expire.usedMillis() == group.usedMillis && !group.isHeld()
                         ? delete(group)
                         : new Result.Refused<>(GroupRefusals.overtaken(group));
             }

@@ -95,7 +95,7 @@ final class SnapshotCodec {
         }
         if (hasStamps) {
             out.flag(group.stamp.isPresent());
-            group.stamp.ifPresent(stamp -> CommandCodec.writeStamp(out, stamp).flag(group.isHeld));
+            group.stamp.ifPresent(stamp -> CommandCodec.writeStamp(out, stamp).flag(group.isHeld()));
         }
     }
 
@@ -138,7 +138,7 @@ final class SnapshotCodec {
         }
         if (hasStamps && in.flag()) {
             group.stamp = Optional.of(CommandCodec.readStamp(in));
-            group.isHeld = in.flag();
+            group.setHeld(in.flag());
         }
         return group;
     }

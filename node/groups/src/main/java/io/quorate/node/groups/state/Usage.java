@@ -76,6 +76,9 @@ public final class Usage {
     /** The names of the groups that have staged offsets. */
     final SortedSet<String> staging = new TreeSet<>();
 
+    /** The number of groups that a link holds. */
+    int heldGroups;
+
     CopiedLimits copied = CopiedLimits.NONE;
 
     private final Map<Limit, PrefixCounts> held = new EnumMap<>(Limit.class);
@@ -84,6 +87,10 @@ public final class Usage {
         for (Limit limit : Limit.values()) {
             held.put(limit, new PrefixCounts());
         }
+    }
+
+    public boolean hasHeldGroups() {
+        return heldGroups > 0;
     }
 
     /** Returns a bound for the size of a text, in memory and as UTF-8. */

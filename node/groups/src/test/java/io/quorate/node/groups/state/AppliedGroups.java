@@ -100,6 +100,10 @@ final class AppliedGroups {
         return machine.group(GROUP).orElseThrow();
     }
 
+    boolean hasHeldGroups() {
+        return machine.usage().hasHeldGroups();
+    }
+
     List<Command> restatement() {
         return machine.restatement();
     }

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A copy of a group's offsets")
 class CopyRulesTest {
@@ -166,6 +167,28 @@ class CopyRulesTest {
 
         assertEquals(state.snapshot(), other.snapshot());
         assertTrue(other.group().isHeld());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @DisplayName("counts as a hold exactly while it lasts, so that other coordinators need not look for one")
+    void counted(boolean restarts) {
+        AppliedGroups groups = new AppliedGroups(restarts).widen();
+        List<Command> empty = groups.restatement();
+        groups.accepts(copy(1, 1, 10, 1));
+        List<Command> held = groups.restatement();
+        groups.accepts(END);
+        List<Command> free = groups.restatement();
+
+        for (List<Command> end : List.of(List.of(END), List.<Command>of(new Command.Delete(GROUP, 0)), empty, free)) {
+            for (List<Command> begin : List.of(List.of(copy(1, 1, 10, 1), copy(1, 1, 20, 1)), held)) {
+                assertFalse(groups.hasHeldGroups());
+                begin.forEach(groups::accepts);
+                assertTrue(groups.hasHeldGroups());
+                end.forEach(groups::accepts);
+            }
+        }
+        assertFalse(groups.hasHeldGroups());
     }
 
     @Test

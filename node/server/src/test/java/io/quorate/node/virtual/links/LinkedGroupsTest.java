@@ -4,11 +4,17 @@ package io.quorate.node.virtual.links;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.groups.api.OffsetApi;
 import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -57,6 +63,31 @@ class LinkedGroupsTest {
         assertEquals(Map.of("orders/0", 1L, "refunds/0", 1L), linked.offsets("billing"));
         assertEquals(Map.of(), linked.offsets("audit"));
         new VirtualGroup(linked.cluster, "audit").commit(ORDERS, 0).value();
+    }
+
+    private Answer<OffsetApi.Stable> fetch(String group, Optional<Set<String>> topics) {
+        return new VirtualGroup(linked.cluster, group)
+                .ask((api, answer) -> api.kafkaOffsets().fetch(group, OffsetApi.Sender.NO_MEMBER, topics, answer));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders", "refunds"})
+    @DisplayName(
+            "can be listed, but give a consumer without membership no start before the promotion, also in a topic that is new to them")
+    void assigned(String topic) {
+        Optional<Set<String>> named = Optional.of(Set.of(topic));
+        assertEquals(Reason.TOPIC_LINKED, fetch("audit", named).refusal().reason());
+        assertEquals(1, fetch("audit", Optional.empty()).value().offsets().size());
+        assertEquals(List.of(), fetch("local", named).value().offsets());
+
+        source.commit("audit", topic, 0, 1);
+        linked.promote(request -> request);
+
+        assertEquals(
+                List.of(1L),
+                fetch("audit", named).value().offsets().stream()
+                        .map(OffsetApi.Offset::offset)
+                        .toList());
     }
 
     @Test
