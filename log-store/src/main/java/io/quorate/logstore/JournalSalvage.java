@@ -187,12 +187,14 @@ public final class JournalSalvage {
         }
     }
 
-    /** The entries between two others. They share the offsets evenly, because nothing tells their sizes. */
+    /** The entries between two others. Nothing tells their sizes, so they share the offsets evenly, unless they had a hole. */
     private static List<LostEntry> between(EntryId last, long nextOffset, LogEntry next) {
         List<LostEntry> lost = new ArrayList<>();
         long offset = nextOffset;
+        boolean hasHole = LostEntry.spanHole(next.index() - last.index() - 1, next.baseOffset() - nextOffset);
         for (long index = last.index() + 1; index < next.index(); index++) {
-            int records = (int) (Math.max(0, next.baseOffset() - offset) / (next.index() - index));
+            long left = Math.max(0, next.baseOffset() - offset);
+            int records = hasHole ? LostEntry.partOfHole(left) : (int) (left / (next.index() - index));
             lost.add(new LostEntry(
                     new EntryId(next.term(), index), EntryType.RECORDS, offset, records, next.timestampMillis()));
             offset += records;

@@ -164,7 +164,9 @@ public final class LostEntries {
         long durableIndex = log.hardState().marks().durableIndex();
         passSnapshots(snapshots.endsOnDisk(last.index() + 1, durableIndex), Math.max(1, last.term()), Long.MAX_VALUE);
         long end = log.hardState().reservedEnd(nextOffset);
-        long entries = (end - nextOffset) / RECORDS_PER_ENTRY + 1;
+        long offsets = end - nextOffset;
+        long usual = offsets / RECORDS_PER_ENTRY + 1;
+        long entries = LostEntry.spanHole(usual, offsets) ? offsets / Integer.MAX_VALUE + 1 : usual;
         long lastIndex = Math.max(last.index() + entries, durableIndex);
         // With a later term, this log could outvote a replica that has committed entries of the terms in between.
         spreadUpTo(new EntryId(Math.max(1, last.term()), lastIndex), end);
@@ -234,22 +236,34 @@ public final class LostEntries {
         if (offset < nextOffset) {
             throw new IllegalArgumentException("the entries after the damage do not continue those before it");
         }
-        long guessed = Math.max(offset - nextOffset, end.index() - last.index());
-        if (guessed > MAX_GUESSED) {
-            throw new IllegalArgumentException(guessed + " records or entries are lost in one place, and at most "
-                    + MAX_GUESSED + " can be replaced: restore a backup, or copy the intact records to a new topic");
-        }
+        checkGuessed(end.index() - last.index());
+        int first = lost.size();
         if (last.index() + 1 < end.index()) {
             long term = last.term() == 0 ? end.term() : last.term();
             passSnapshots(snapshots.endsOnDisk(last.index() + 1, end.index() - 1), term, offset);
         }
         spreadUpTo(end, offset);
+        long records = lost.subList(first, lost.size()).stream()
+                .mapToLong(LostEntry::recordCount)
+                .filter(count -> count <= LostEntry.MAX_RECORDS)
+                .sum();
+        checkGuessed(records + offset - nextOffset);
+    }
+
+    private static void checkGuessed(long guessed) {
+        if (guessed > MAX_GUESSED) {
+            throw new IllegalArgumentException(guessed + " records or entries are lost in one place, and at most "
+                    + MAX_GUESSED + " can be replaced: restore a backup, or copy the intact records to a new topic");
+        }
     }
 
     private void spreadUpTo(EntryId end, long offset) {
+        boolean hasHole = LostEntry.spanHole(end.index() - last.index(), offset - nextOffset);
         for (long left = end.index() - last.index(); left > 0; left--) {
             long all = offset - nextOffset;
-            int records = Math.toIntExact(Math.min(all, Math.max(RECORDS_PER_ENTRY, (all + left - 1) / left)));
+            int records = hasHole
+                    ? LostEntry.partOfHole(all)
+                    : Math.toIntExact(Math.min(all, Math.max(RECORDS_PER_ENTRY, (all + left - 1) / left)));
             long term = left == 1 || last.term() == 0 ? end.term() : last.term();
             add(new LostEntry(
                     new EntryId(term, last.index() + 1),

@@ -89,14 +89,16 @@ public record Substitutes(NavigableMap<Long, LogEntry> copies, List<LostEntry> l
         place(run.subList(from, run.size()), minTerm, offset, end);
     }
 
-    /** Adds the entries between two offsets. If that moves them, they share the offsets evenly. */
+    /** Adds the entries between two offsets. If that moves them, they share the offsets evenly, unless they had a hole. */
     private void place(List<LostEntry> run, long minTerm, long start, long end) {
         LostEntry last = run.get(run.size() - 1);
         boolean isMoved = start != run.get(0).baseOffset() || end != last.baseOffset() + last.recordCount();
         long offset = start;
         long left = run.size();
+        boolean hasHole = LostEntry.spanHole(left, end - start);
         for (LostEntry entry : run) {
-            int records = isMoved ? Math.toIntExact((end - offset + left - 1) / left) : entry.recordCount();
+            int share = hasHole ? LostEntry.partOfHole(end - offset) : (int) ((end - offset + left - 1) / left);
+            int records = isMoved ? share : entry.recordCount();
             long term = Math.max(entry.id().term(), minTerm);
             EntryType type = records > 0 && entry.type() == EntryType.NO_OP ? EntryType.RECORDS : entry.type();
             lost.add(new LostEntry(

@@ -51,7 +51,7 @@ final class Span {
     final long fromOffset;
     final long nextOffset;
     private final @Nullable StoredBatch batch;
-    /** Null if the batch is undecodable. All its offsets then count as records. */
+    /** Null if the batch is undecodable. Its first offsets then count as its records, so that a hole gets no rows. */
     private final @Nullable Opened opened;
 
     private Span(long fromOffset, long nextOffset, @Nullable StoredBatch batch, @Nullable Opened opened) {
@@ -158,13 +158,16 @@ final class Span {
                         + (isCompressed(batch()) ? opened.records.uncompressedBytes() : 0);
     }
 
-    /** The offset of the first record at or after this one; the span's end if it has no batch. */
+    /** The offset of the first record at or after this one; the span's end if there is none. */
     long recordFrom(long offset) {
         if (batch == null) {
             return nextOffset;
         }
         long from = Math.max(offset, batch.baseOffset());
-        return opened == null ? from : batch.baseOffset() + opened.offsetDeltas[indexOf(from)];
+        if (opened == null) {
+            return from < batch.baseOffset() + batch.recordCount() ? from : nextOffset;
+        }
+        return batch.baseOffset() + opened.offsetDeltas[indexOf(from)];
     }
 
     boolean hasDecodable(long offset) {

@@ -4,12 +4,10 @@ package io.quorate.node.replication.partition;
 import io.quorate.logstore.LostEntry;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.StoredBatch;
-import io.quorate.node.api.TopicSetting;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchCompressor;
-import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordHeader;
 import java.util.List;
@@ -19,12 +17,10 @@ import java.util.List;
  * empty record at the same offset, with the header {@link #HEADER}. Every release can store and send such records, and
  * readers can tell them from real ones.
  *
- * <p>An entry with more offsets than a batch can have records was a hole of a link. Only its first and its last offset get a record.
+ * <p>Above {@link LostEntry#MAX_RECORDS}, as in the hole of a link, only the first and the last offset get a record.
  */
 public final class LossMarker {
     static final String HEADER = "quorate.lost";
-
-    private static final int MAX_RECORDS = TopicSetting.LARGEST_BATCH_BYTES / RecordBatch.MIN_RECORD_BYTES;
 
     private static final byte[] NOTHING = {};
     private static final List<RecordHeader> HEADERS = List.of(new RecordHeader(HEADER, NOTHING));
@@ -63,18 +59,25 @@ public final class LossMarker {
 
     public static boolean isOne(StoredBatch batch) {
         int offsets = Math.toIntExact(batch.nextOffset() - batch.baseOffset());
-        return batch.recordCount() == (offsets > MAX_RECORDS ? 2 : offsets)
-                && batch.payload().equals(records(offsets, batch.appendTimeMillis()));
+        if (batch.recordCount() == offsets) {
+            return batch.payload().equals(eachOffset(offsets, batch.appendTimeMillis()));
+        }
+        return offsets > LostEntry.MAX_RECORDS && batch.payload().equals(edges(offsets, batch.appendTimeMillis()));
     }
 
     private static Payload records(int count, long timestampMillis) {
-        if (count > MAX_RECORDS) {
-            RecordBatchBuilder edges = RecordBatchBuilder.version2(0, BatchCompressor.NONE);
-            edges.append(timestampMillis, null, NOTHING, HEADERS);
-            edges.leaveHole(count - 2);
-            edges.append(timestampMillis, null, NOTHING, HEADERS);
-            return Payload.wrap(edges.build(0, 0, 0));
-        }
+        return count > LostEntry.MAX_RECORDS ? edges(count, timestampMillis) : eachOffset(count, timestampMillis);
+    }
+
+    private static Payload edges(int count, long timestampMillis) {
+        RecordBatchBuilder batch = RecordBatchBuilder.version2(0, BatchCompressor.NONE);
+        batch.append(timestampMillis, null, NOTHING, HEADERS);
+        batch.leaveHole(count - 2);
+        batch.append(timestampMillis, null, NOTHING, HEADERS);
+        return Payload.wrap(batch.build(0, 0, 0));
+    }
+
+    private static Payload eachOffset(int count, long timestampMillis) {
         RecordBatchBuilder batch = new RecordBatchBuilder(count * 24);
         for (int i = 0; i < count; i++) {
             batch.append(timestampMillis, null, NOTHING, HEADERS);

@@ -115,6 +115,17 @@ class SpanTest {
     }
 
     @Test
+    @DisplayName("have no more records than their header says, if they are undecodable and have a hole")
+    void undecodableWithHole() {
+        StoredBatch broken = new StoredBatch(5, 1_000_000_000, 2, 1, 10, Payload.wrap(new byte[100]));
+        Span span = open(0, broken.nextOffset(), broken).get(0);
+
+        assertEquals(
+                List.of(5L, 6L, broken.nextOffset()),
+                List.of(span.recordFrom(0), span.recordFrom(6), span.recordFrom(7)));
+    }
+
+    @Test
     @DisplayName("give way to a hole that compaction has made")
     void replaced() {
         SpanCache.Part part = new SpanCache(new TimedLoop().clock()).new Part();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.LostEntry;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.link.LinkEntry;
@@ -28,6 +29,8 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("What a link stores in a partition")
 class StoredLinkTest {
@@ -106,6 +109,18 @@ class StoredLinkTest {
         assertTrue(LossMarker.isOne(marker));
         assertTrue(PartitionReplica.areIntactBatches(List.of(marker)));
         assertFalse(LossMarker.isOne(entry(Integer.MAX_VALUE, Holes.skip(Integer.MAX_VALUE))));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, LostEntry.MAX_RECORDS, LostEntry.MAX_RECORDS + 1, 1_000_000, 2_790_000, 1_000_000_000})
+    @DisplayName("gets markers that fit into a batch, whatever the size of a lost skip")
+    void markersFit(int offsets) {
+        LogEntry marker = LossMarker.inPlaceOf(new LostEntry(new EntryId(1, 1), EntryType.RECORDS, 10, offsets, 1));
+
+        assertTrue(marker.payload().size() <= TopicSetting.LARGEST_BATCH_BYTES);
+        assertEquals(offsets <= LostEntry.MAX_RECORDS ? offsets : 2, PartitionLog.recordsIn(marker));
+        assertTrue(LossMarker.isOne(marker));
+        assertTrue(PartitionReplica.areIntactBatches(List.of(marker)));
     }
 
     @Test

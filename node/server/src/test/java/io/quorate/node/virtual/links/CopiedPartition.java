@@ -3,6 +3,9 @@ package io.quorate.node.virtual.links;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.quorate.node.api.Freshness;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
@@ -24,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -75,6 +79,11 @@ final class CopiedPartition {
 
     static LinkStep copy(long fromOffset, Piece... pieces) {
         return new LinkStep.Copy(NUMBER, fromOffset, List.of(pieces));
+    }
+
+    static ReadSpec localRead(long from, boolean committed) {
+        Freshness local = Freshness.of(ReadConsistency.LOCAL).withCommitted(committed);
+        return new ReadSpec(new ReadSpec.From.Offset(from), OptionalLong.empty(), 0, false, local);
     }
 
     VirtualNode leader() {

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Freshness;
+import io.quorate.node.api.LatestValue;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
-import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.RecordSearch;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
@@ -18,6 +20,8 @@ import io.quorate.node.archive.api.TopicRestore;
 import io.quorate.node.archive.restore.ClusterRestore;
 import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.archive.restore.RestoreRequest;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.link.LinkProgress;
@@ -38,7 +42,9 @@ import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualCluster.Collected;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.VirtualRecovery;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -48,6 +54,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -60,6 +67,7 @@ class HolesInLogTest implements QueueRegistry {
     private static final long NUMBER = CopiedPartition.NUMBER;
     private static final String QUEUE = "jobs";
     private static final int ROUNDS = 40;
+    private static final ArchiveSetup.Checks CHECKS = new ArchiveSetup.Checks(4_000, 1 << 30);
 
     enum Kind {
         PLAIN(TopicSettings.DEFAULT),
@@ -94,13 +102,14 @@ class HolesInLogTest implements QueueRegistry {
 
     @ParameterizedTest(name = "{0}, run {1}")
     @CsvSource({"PLAIN,1", "PLAIN,2", "COMPACTED,3", "COMPACTED,4", "TIERED,5", "TIERED,6"})
-    @DisplayName("gives readers, a queue and restores exactly the source's records:")
+    @DisplayName("gives readers, a queue, new replicas and restores exactly the source's records:")
     void equalsSource(Kind asked, int run) {
         kind = asked;
         random = new Random(ClusterSeed.of(900 + run));
         if (run % 2 == 1) {
             cluster.all().forEach(node -> node.joins = new ArchiveSetup.Joins(3, 0, 1 << 20));
         }
+        cluster.all().forEach(node -> node.checks = CHECKS);
         archived.start();
         copied = new CopiedPartition(cluster, kind.settings);
         for (VirtualNode node : cluster.all()) {
@@ -127,7 +136,7 @@ class HolesInLogTest implements QueueRegistry {
             }
         }
         restore(new TopicPartition("unreleased", 0));
-        release();
+        release(run % 2 == 0 ? hole() : 1_000_000_000);
         if (kind != Kind.PLAIN) {
             copied.topic.await("a base with all offsets", () -> cluster.all().stream()
                     .allMatch(node -> copied.topic.base(node).floor() == sourceEnd));
@@ -135,12 +144,15 @@ class HolesInLogTest implements QueueRegistry {
 
         compareReplicas(PARTITION);
         work();
+        mend();
         restore(RESTORED);
         assertEquals(List.of(), archived.faults());
         if (kind == Kind.TIERED) {
             compactLater();
         }
-        restoreCluster();
+        move();
+        recover();
+        restoreCluster(run % 2 == 0 ? "fork" : "test");
     }
 
     // ---- the source
@@ -149,6 +161,7 @@ class HolesInLogTest implements QueueRegistry {
         return switch (random.nextInt(12)) {
             case 0 -> Integer.MAX_VALUE + (long) random.nextInt(3) - 1;
             case 1 -> random.nextLong(1, 5L * Integer.MAX_VALUE);
+            case 2 -> 1L << random.nextInt(10, 31);
             default -> 1 + random.nextInt(5);
         };
     }
@@ -260,8 +273,8 @@ class HolesInLogTest implements QueueRegistry {
         assertEquals(LinkState.NO_EPOCH, copied.take(trim).state().sourceEpoch());
     }
 
-    private void release() {
-        sourceEnd += hole();
+    private void release(long hole) {
+        sourceEnd += hole;
         assertEquals(
                 sourceEnd, copied.take(new LinkStep.Release(NUMBER, sourceEnd)).nextOffset());
         restart(copied.leader());
@@ -280,6 +293,55 @@ class HolesInLogTest implements QueueRegistry {
         compareReplicas(PARTITION);
     }
 
+    // ---- operators
+
+    private void mend() {
+        archived.awaitReceipt();
+        ArchivedLog log = archived.log(copied.name.groupId());
+        List<Pack> packs = log.newestManifest().base().packsAfter(sourceStart);
+        // The intervals of older packs may have expired.
+        String key =
+                log.shelf().keyOfPack(packs.get(packs.size() - 1).location().orElseThrow());
+        byte[] intact = archived.bucket.objects.get(key);
+        archived.bucket.objects.remove(key);
+
+        cluster.poll("a mended pack", () -> Arrays.equals(intact, archived.bucket.objects.get(key)));
+    }
+
+    /** Each node loses its replica, and gets a new one. */
+    private void move() {
+        for (List<Integer> nodes : List.of(List.of(1), List.of(2, 3), List.of(1, 2, 3))) {
+            cluster.alter(PARTITION.topic(), TopicSettings.Change.NONE, 0, nodes.size())
+                    .value();
+            awaitPlaced();
+            cluster.change(new ClusterChange.MovePartition(PARTITION.topic(), 0, nodes))
+                    .value();
+            awaitPlaced();
+        }
+        compareReplicas(PARTITION);
+    }
+
+    private void awaitPlaced() {
+        cluster.poll("all replicas", () -> cluster.metadataLeader()
+                .sources()
+                .metadata()
+                .registry()
+                .movingGroups()
+                .isEmpty());
+    }
+
+    private void recover() {
+        VirtualRecovery operator = new VirtualRecovery(cluster);
+        operator.stopAll();
+        operator.recover(operator.planFrom(1, 2, 3), 1, 2, 3);
+        awaitPlaced();
+        compareReplicas(PARTITION);
+        cluster.lastingLeader(PARTITION);
+        assertEquals(sourceEnd, cluster.append(PARTITION, KeyedTopic.batch(sourceEnd, 0, 0, "own=2")).baseOffset);
+        records.put(sourceEnd++, "own=2");
+        work();
+    }
+
     // ---- readers
 
     private void compareReplicas(TopicPartition partition) {
@@ -293,13 +355,32 @@ class HolesInLogTest implements QueueRegistry {
                 compareRead(node, partition, sourceStart, committed);
                 compareRead(node, partition, random.nextLong(sourceStart, sourceEnd + 1), committed);
             }
+            if (kind == Kind.COMPACTED) {
+                IntStream.range(0, 10).forEach(any -> compareValue(node, partition, "k" + random.nextInt(300)));
+                compareValue(node, partition, "own");
+            }
         }
     }
 
+    private void compareValue(VirtualNode node, TopicPartition partition, String key) {
+        Optional<Long> last = records.tailMap(sourceStart, true).descendingKeySet().stream()
+                .filter(offset -> records.get(offset).startsWith(key + "="))
+                .findFirst();
+        // A restored topic refuses look-ups until compaction has indexed its keys.
+        copied.topic.await("a value", () -> {
+            Answer<LatestValue> latest = new Answer<>();
+            node.api().getValue(partition, key.getBytes(UTF_8), Freshness.of(ReadConsistency.LOCAL), latest::take);
+            cluster.await("an answer", latest::isThere);
+            if (latest.isRefused() && latest.refusal().retryMayHelp(true)) {
+                return false;
+            }
+            assertEquals(last, latest.value().found().map(LatestValue.Found::offset));
+            return true;
+        });
+    }
+
     private void compareRead(VirtualNode node, TopicPartition partition, long from, boolean committed) {
-        Freshness local = Freshness.of(ReadConsistency.LOCAL).withCommitted(committed);
-        Collected read = cluster.read(
-                node, partition, new ReadSpec(new ReadSpec.From.Offset(from), OptionalLong.empty(), 0, false, local));
+        Collected read = cluster.read(node, partition, CopiedPartition.localRead(from, committed));
         assertNull(read.refusal);
         NavigableMap<Long, String> got = new TreeMap<>();
         KeyedTopic.recordsOf(read.entries).forEach(record -> assertNull(got.put(record.offset(), record.text())));
@@ -361,15 +442,15 @@ class HolesInLogTest implements QueueRegistry {
         assertEquals(sourceEnd, cluster.append(as, KeyedTopic.batch(1, 0, 0, "no=link")).baseOffset);
     }
 
-    private void restoreCluster() {
+    private void restoreCluster(String clusterId) {
         LinkState state = copied.look().state();
         archived.awaitReceipt();
         cluster.running().forEach(VirtualNode::kill);
-        archived = archived.beside(3, "test");
+        archived = archived.beside(3, clusterId);
         cluster = archived.cluster;
         long now = cluster.currentTimeMillis();
-        RestoreRequest request =
-                new RestoreRequest(Optional.of("test"), Optional.empty(), List.of(1, 2, 3), Optional.of("test"), false);
+        RestoreRequest request = new RestoreRequest(
+                Optional.of("test"), Optional.empty(), List.of(1, 2, 3), Optional.of(clusterId), false);
         ClusterRestore.plan(
                         cluster.node(1).disk(),
                         CompactedTopic.DATA,
@@ -379,12 +460,7 @@ class HolesInLogTest implements QueueRegistry {
                         now)
                 .run(now, now, bytes -> {});
         archived.start();
-        cluster.poll("all replicas", () -> cluster.metadataLeader()
-                .sources()
-                .metadata()
-                .registry()
-                .movingGroups()
-                .isEmpty());
+        awaitPlaced();
 
         compareReplicas(PARTITION);
         Answer<LinkProgress> restored = copied.send(cluster.lastingLeader(PARTITION), new LinkStep.Look());

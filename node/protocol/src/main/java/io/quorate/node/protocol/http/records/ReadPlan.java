@@ -137,7 +137,7 @@ final class ReadPlan {
             if (marks.getMayHaveHoles()) {
                 refusal = Optional.of(Problem.of(Refusal.of(
                                 Reason.INVALID_ARGUMENT,
-                                "maxRecords: a compacted topic has no pages of lines; ask with Accept: application/json,"
+                                "maxRecords: a topic that is compacted, or has the holes of a link, has no pages of lines; ask with Accept: application/json,"
                                         + " or read one partition")
                         .with("field", "maxRecords")));
             }

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A log can be read only forwards. So a search backwards reads <em>windows</em>, each of which ends where the last one
  * began. A window counts only when it has been read to its end.
+ *
+ * <p>A window that crosses a large hole may reach far into the records before it. So there each window is a <em>probe</em>, which ends
+ * at its first batch. Probes grow until one meets a batch, and then halve the distance to the last batch that they have met.
  */
 final class PartitionSearch implements PartitionRead.Outlet, Decoder {
     /** Plain readers wait for the decode thread for at most this much, or one larger batch. */
@@ -38,6 +41,11 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
 
     private static final int WINDOW_BYTES = 4 << 20;
     private static final int WINDOW_GROWTH = 4;
+
+    /** An empty window of this many offsets starts the probes. */
+    private static final int LARGE_HOLE = 1 << 16;
+
+    private static final long NONE_MET = -1;
 
     /** @param records in the direction of the search */
     record Found(List<TopicRecord> records, PartitionCoverage coverage, long scannedBytes, Optional<Refusal> refusal) {}
@@ -68,6 +76,11 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
 
     private long windowStart;
     private long bytesBeforeWindow;
+
+    private boolean isProbing;
+
+    /** The end of the last batch that a probe has met. */
+    private long metOffset = NONE_MET;
 
     /** @param onFound is called once, possibly before {@link #start} returns */
     PartitionSearch(
@@ -187,7 +200,7 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
     @Override
     public Result<Decoded> decode(Job job) {
         return new BatchScan(query, partition.partition(), lowWatermark, job)
-                .run(Math.min(TURN_BYTES, maxScanBytes - scannedBytes))
+                .run(isProbing ? 1 : Math.min(TURN_BYTES, maxScanBytes - scannedBytes))
                 .map(scan -> new Decoded(scan.matches.sizeBytes(), scan.nextOffset, marks -> onScanned(scan)));
     }
 
@@ -228,6 +241,11 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
             scan.matches.toList().forEach(window::push);
         }
         if (scan.nextOffset < position) {
+            if (isProbing && scan.scannedBytes > 0) {
+                metOffset = scan.nextOffset;
+                window = new Matches(query.limit());
+                goOnWith(halfWay());
+            }
             return;
         }
         long records = position - windowStart;
@@ -241,10 +259,33 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
         if (window.hasOverflowed() || isDone()) {
             stop();
         } else {
+            goOnWith(nextWindow(records, scannedBytes - bytesBeforeWindow));
+        }
+    }
+
+    /** The number of offsets in the window after one that was read to its end. */
+    private long nextWindow(long records, long bytes) {
+        if (isProbing && (bytes > 0 || position <= metOffset)) {
+            isProbing = false;
+            metOffset = NONE_MET;
+            return 1;
+        }
+        isProbing |= bytes == 0 && records >= LARGE_HOLE;
+        if (isProbing) {
+            return metOffset == NONE_MET ? WINDOW_GROWTH * records : halfWay();
+        }
+        long affordable = Math.min(WINDOW_BYTES, maxScanBytes - scannedBytes) / (1 + bytes / records);
+        return Math.min(WINDOW_GROWTH * records, affordable);
+    }
+
+    private long halfWay() {
+        return (position - metOffset) / 2;
+    }
+
+    private void goOnWith(long records) {
+        if (!isDone()) {
             cancelRead();
-            long bytesPerRecord = 1 + (scannedBytes - bytesBeforeWindow) / records;
-            long affordable = Math.min(WINDOW_BYTES, maxScanBytes - scannedBytes) / bytesPerRecord;
-            openWindow(Math.max(1, Math.min(WINDOW_GROWTH * records, affordable)));
+            openWindow(Math.max(1, records));
         }
     }
 
