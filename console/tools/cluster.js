@@ -25,7 +25,7 @@ export async function startCluster(options) {
   };
   const printed = {};
   for await (const line of createInterface({input: dev.stdout})) {
-    const [, name, value] = /^(tls|http|console) +(.+)/.exec(line) ?? [];
+    const [, name, value] = /^(tls|kafka|http|console) +(.+)/.exec(line) ?? [];
     printed[name] = value;
     if (printed.console) {
       dev.stdout.resume();
@@ -54,6 +54,7 @@ function describe(printed) {
     /** The console that `quorate dev` serves itself. */
     address,
     addressOfNode: id => `${new URL(address).protocol}//${printed.http.split(', ')[id - 1]}/console/`,
+    kafkaAddress: printed.kafka,
     tlsFile,
     /** Calls a route such as 'GET /v1/topics' with all rights. Returns the answer, and throws a refusal. */
     async call(route, body) {

@@ -5,6 +5,7 @@ import {startSession} from './core/session.js';
 import {access} from './screens/access.js';
 import {faults} from './screens/faults.js';
 import {groups} from './screens/groups.js';
+import {hasLinks, links} from './screens/links.js';
 import {hasNamespaces, home, namespaces} from './screens/namespaces.js';
 import {nodes} from './screens/nodes.js';
 import {overview} from './screens/overview.js';
@@ -22,6 +23,7 @@ const SCREENS = [
   {path: 'records', title: 'Records', icon: 'records', view: records},
   {path: 'groups', title: 'Groups', icon: 'groups', view: groups},
   {path: 'queues', title: 'Queues', icon: 'queues', view: queues},
+  {path: 'links', title: 'Links', icon: 'links', view: links, exists: hasLinks},
   {path: 'namespaces', title: 'Namespaces', icon: 'namespaces', view: namespaces, exists: hasNamespaces},
   {path: 'nodes', title: 'Nodes', icon: 'nodes', view: nodes},
   {path: 'access', title: 'Access', icon: 'access', view: access},
