@@ -390,3 +390,35 @@ tests:
       - expr: count by (job) (ALERTS{alertname="QuorateArchiveInTrouble", alertstate="firing"})
         eval_time: 66m
         exp_samples: [{ labels: '{job="quorate"}', value: 1 }]
+
+  # The time stands still, and the metadata gets a new leader while the alert is pending.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_link_copied_until_timestamp_seconds{job="quorate", instance="a", link="old"}', values: 0+60x60 3600 3600 3600 stale }
+      - { series: 'quorate_link_copied_until_timestamp_seconds{job="quorate", instance="b", link="old"}', values: _x64 0x120 }
+    alert_rule_test: [{ alertname: QuorateLinkBehind, eval_time: 66m, exp_alerts: [] }]
+    promql_expr_test:
+      - expr: count by (job, link) (ALERTS{alertname="QuorateLinkBehind", alertstate="firing"})
+        eval_time: 67m
+        exp_samples: [{ labels: '{job="quorate", link="old"}', value: 1 }]
+
+  # A new link never copies.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_link_copied_until_timestamp_seconds{job="quorate", instance="a", link="old"}', values: _x60 0x120 }
+    alert_rule_test: [{ alertname: QuorateLinkBehind, eval_time: 64m, exp_alerts: [] }]
+    promql_expr_test:
+      - expr: count by (job, link) (ALERTS{alertname="QuorateLinkBehind", alertstate="firing"})
+        eval_time: 66m
+        exp_samples: [{ labels: '{job="quorate", link="old"}', value: 1 }]
+
+  # A topic halts, and the others go on.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_link_copied_until_timestamp_seconds{job="quorate", instance="a", link="old"}', values: 0+60x180 }
+      - { series: 'quorate_link_halted_topics{job="quorate", instance="a", link="old"}', values: 0x59 1x120 }
+    alert_rule_test: [{ alertname: QuorateLinkBehind, eval_time: 64m, exp_alerts: [] }]
+    promql_expr_test:
+      - expr: count by (job, link) (ALERTS{alertname="QuorateLinkBehind", alertstate="firing"})
+        eval_time: 66m
+        exp_samples: [{ labels: '{job="quorate", link="old"}', value: 1 }]

@@ -150,6 +150,18 @@ groups:
           runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#the-backup-is-late
           console: /console/
 
+      # A link that has never copied has the time 0. That time does not cover halted topics.
+      - alert: QuorateLinkBehind
+        expr: >-
+          time() - max by (job, link) (quorate_link_copied_until_timestamp_seconds) > 60
+          or max by (job, link) (quorate_link_halted_topics) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The link {{ $labels.link }} of {{ $labels.job }} is more than a minute behind its source, or has a halted topic.
+          runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-link-is-behind
+          console: /console/#/links
+
   - name: quorate-speed
     rules:
       # Raise the threshold if a job's checkpoints are further apart.
